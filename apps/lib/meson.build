@@ -8,7 +8,7 @@ if yaml_dep.found()
   commands_deps = [archive_dep, service_dep, client_dep, settings_dep, cli_dep]
   commands_lib = static_library('lockstep_commands',
     'archive/commands.cc', 'archive/list.cc', 'archive/restore.cc', 'archive/session.cc', 'archive/bisect.cc', 'archive/rehearse.cc',
-    'archive/service_archive.cc',
+    'archive/row_change.cc', 'archive/service_archive.cc',
     'hosting/dump/backups.cc', 'hosting/dump/database.cc', 'hosting/dump/dump_command.cc', 'hosting/dump/json_output.cc', 'hosting/dump/options.cc', 'hosting/dump/read_only_disk.cc',
     'hosting/dump/paced_vfs.cc', 'hosting/dump/row_sorter.cc', 'hosting/dump/sql_columns.cc', 'hosting/dump/sqlite_output.cc', 'hosting/dump/stopped_member.cc',
     'hosting/evolution/edit_command.cc', 'hosting/evolution/edit_file.cc', 'hosting/evolution/last_reads.cc', 'hosting/evolution/schema_command.cc',

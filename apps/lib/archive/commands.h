@@ -21,6 +21,12 @@ struct Request {
   std::vector<std::pair<std::string, std::string>> key_ranges = {};
 };
 
+// What an entry has changed, for `archive list --changes`.
+struct Changes {
+  std::string kind;               // stands for the method if the entry is not a client's request
+  std::vector<std::string> rows;  // each a JSON object
+};
+
 // What the commands need to know about the application that wrote the log.
 struct Application {
   std::string program;    // for messages
@@ -33,6 +39,8 @@ struct Application {
   std::function<std::optional<Request>(std::string_view command, bool with_values)> describe;
   // Returns why a backup of this state would mislead, or nullopt. It may be null.
   std::function<std::optional<std::string>(node::Machine& machine)> why_unfit = nullptr;
+  // Returns nullopt if the entry has no outcome. It is null if the application's entries never have one.
+  std::function<std::optional<Changes>(std::string_view command, bool with_values)> describe_changes = nullptr;
 };
 
 // `archive status`, `list`, `restore` and `verify`. `application` outlives them.

@@ -24,6 +24,7 @@ struct ListOptions {
   std::optional<base::WallTime> since;
   std::optional<base::WallTime> until;
   bool with_values = false;
+  bool with_changes = false;
   bool is_json = false;
 };
 
@@ -33,7 +34,8 @@ base::Result<ListOptions> read_list_options(const runs::Flags& flags) {
   if (!since) return base::fail(since.error());
   const base::Result<std::optional<base::WallTime>> until = time_flag(flags, "until");
   if (!until) return base::fail(until.error());
-  return ListOptions{given("prefix"), given("method"), given("caller"), *since, *until, flags.has("values"), flags.has("json")};
+  return ListOptions{given("prefix"), given("method"),     given("caller"),      *since,
+                     *until,          flags.has("values"), flags.has("changes"), flags.has("json")};
 }
 
 std::optional<replica::DecodedCommand> command_of(const LogEntry& entry) {
@@ -47,6 +49,21 @@ bool may_change(const Request& request, const std::string& prefix) {
     const auto& [first, end] = range;
     return first.starts_with(prefix) || (first < prefix && (end.empty() || prefix < end));
   });
+}
+
+std::string changes_json(const std::optional<Changes>& changes) {
+  if (!changes) return "null";
+  std::string json = "[";
+  for (const std::string& row : changes->rows) json.append(json.size() > 1 ? "," : "").append(row);
+  return json + "]";
+}
+
+// Each line begins with a newline.
+std::string changes_text(const std::optional<Changes>& changes) {
+  if (!changes) return "\n    (the entry has no outcome)";
+  std::string text;
+  for (const std::string& row : changes->rows) text.append("\n    ").append(row);
+  return text;
 }
 
 // Limits when each entry was committed, from the reports of the members' states.
@@ -128,7 +145,10 @@ class Listing {
     if (is_late || (options_.since && latest < *options_.since)) return;
     const std::optional<replica::DecodedCommand> command = command_of(entry);
     if (!command || command->requester.user != options_.caller.value_or(std::string(command->requester.user))) return;
-    const std::optional<Request> request = application_.describe(command->bytes, options_.with_values);
+    std::optional<Request> request = application_.describe(command->bytes, options_.with_values);
+    const std::optional<Changes> changes =
+        options_.with_changes ? application_.describe_changes(command->bytes, options_.with_values) : std::nullopt;
+    if (!request && changes && !changes->rows.empty()) request = Request{changes->kind, {}};
     if (!request || (options_.method && base::lower(request->method) != base::lower(*options_.method))) return;
     if (options_.prefix && !may_change(*request, *options_.prefix)) return;
 
@@ -139,11 +159,14 @@ class Listing {
                                   {"caller", caller},       {"method", request->method},  {"request", request->text}};
       if (earliest != base::WallTime()) json["committed_after"] = node::wall_time_text(earliest);
       line = json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+      // The rows are not parsed again, which could change their numbers.
+      if (options_.with_changes) line.insert(line.size() - 1, R"(,"changes":)" + changes_json(changes));
     } else {
       const bool is_wide = latest.nanoseconds - earliest.nanoseconds > kTimeTolerance.count();
       const std::string begin = !is_wide ? "" : (earliest == base::WallTime() ? "" : node::wall_time_text(earliest)) + "..";
       line = to_text(index) + "  " + begin + node::wall_time_text(latest) + "  " + (caller.empty() ? "-" : base::escaped_utf8(caller)) +
              "  " + base::escaped_utf8(request->method) + (request->text.empty() ? "" : " ") + request->text;
+      if (options_.with_changes) line += changes_text(changes);
     }
     base::println("{}", line);
   }
@@ -182,6 +205,9 @@ runs::Command list_command(const Application& application) {
       kHistoryFlag,
   };
   if (application.has_keys) flags.insert(flags.begin(), {"prefix", "KEY", "only requests that may change a key with this prefix"});
+  if (application.describe_changes) {
+    flags.insert(flags.end() - 2, {"changes", "", "also print the keys of the changed rows, and with --values their values"});
+  }
   const auto run = [&application](const runs::Flags& given) -> base::Result<int> {
     const base::Result<ListOptions> options = read_list_options(given);
     if (!options) return base::fail(options.error());

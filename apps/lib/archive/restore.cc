@@ -58,7 +58,8 @@ std::string point_notes(const Session& session, const Target& target, const Poin
 // Returns the sentence to print. Requires: the output has the replay's state.
 base::Result<std::string> confirm_output(const Application& application, Session& session, Replay& replay, const std::string& output) {
   const base::LogIndex point = replay.index();
-  if (session.compares_hashes() && (replay.verified() < point || replay.doubt()) && !application.has_keys) {
+  const bool runs_handlers = !application.has_keys && !replay.has_outcomes();
+  if (session.compares_hashes() && (replay.verified() < point || replay.doubt()) && runs_handlers) {
     base::println(stderr, "{}: running later entries, up to a member's next hash; if one of them crashes, {} is complete but unconfirmed",
                   application.program, output);
   }

@@ -2,6 +2,7 @@
 
 #include <google/protobuf/message.h>
 
+#include "apps/lib/archive/row_change.h"
 #include "core/api/short_text.h"
 #include "core/base/text.h"
 #include "core/node/parse.h"
@@ -46,15 +47,40 @@ std::optional<Request> describe_call(const service::Schema& schema, std::string_
   return request;
 }
 
+std::string kind_text(std::string_view bytes) {
+  const service::Command command = service::decode(bytes).value_or(service::Command{service::CommandKind::call});
+  if (command.kind == service::CommandKind::tick) return "(timers)";
+  if (command.kind == service::CommandKind::outbox_result) return "(result)";
+  if (command.kind == service::CommandKind::set_version) return "(version)";
+  if (command.kind == service::CommandKind::erase_dropped) return "(drop)";
+  if (command.kind == service::CommandKind::retry_work) return "(retry-work)";
+  return command.kind == service::CommandKind::discard_work ? "(discard-work)" : "(other)";
+}
+
+// It omits the library's tables, because the ID of a session lets a client use it.
+std::optional<Changes> describe_outcome(const std::vector<service::TableInfo>& catalog, std::string_view bytes, bool with_values) {
+  const std::optional<service::LoggedOutcome> outcome = service::decode_outcome(bytes);
+  if (!outcome) return std::nullopt;
+  Changes changes{kind_text(bytes), {}};
+  for (const RowChange& change : changes_in(*outcome)) {
+    if (!service::is_internal_table(change.table)) changes.rows.push_back(change_json(catalog, change, with_values));
+  }
+  return changes;
+}
+
 }  // namespace
 
 Application service_application(const std::string& program, const lockstep::ServiceFactory& make_service, const service::Options& options) {
   const auto schema = std::make_shared<const service::Schema>(make_service());
+  const auto describe_changes = [catalog = service::catalog_of(*schema)](std::string_view command, bool with_values) {
+    return describe_outcome(catalog, command, with_values);
+  };
   return {.program = program,
           .name = schema->definition().name,
           .make = [make_service, options](const io::World& world) { return service::make_application(world, make_service(), options); },
           .make_backup = [](node::Machine& /*machine*/, base::EntryId applied) { return service::make_backup_source(applied); },
-          .describe = [schema](std::string_view command, bool with_values) { return describe_call(*schema, command, with_values); }};
+          .describe = [schema](std::string_view command, bool with_values) { return describe_call(*schema, command, with_values); },
+          .describe_changes = describe_changes};
 }
 
 }  // namespace archive

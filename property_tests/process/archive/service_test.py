@@ -3,9 +3,9 @@
 
 usage: service_test.py FAULTY LOCKSTEP POINTS REQUESTS [TEST...]
 """
+import itertools
 import random
 import re
-import signal
 import sys
 import tempfile
 import time
@@ -13,13 +13,15 @@ import unittest
 from pathlib import Path
 
 from property_tests.process.archive.archive_rig import Archiver, ServiceCluster, applied_index, command, requests_of, retry, wait_until
+from property_tests.process.crashes.supervised import ROW, another_build
 from property_tests.process.service.bare_grpc import Connection
 from property_tests.support.certificates import Authority
 from property_tests.support.forms import slow
 
 FAULTY, LOCKSTEP = sys.argv[1:3]
 POINTS, REQUESTS = map(int, sys.argv[3:5])
-TABLES = '--table=rows,reminders,$sessions,$deadlines,$skipped'
+TABLES = '--table=rows,reminders,$sessions,$deadlines,$parked'
+AGREEMENT = "This build gives the members' changes and responses for all"
 
 
 class ServiceTest(unittest.TestCase):
@@ -68,64 +70,115 @@ class ServiceTest(unittest.TestCase):
         self.assertIn('faulty.Rows', command(LOCKSTEP, 'archive', 'status', self.archive))
         print(f'{POINTS} of {len(points)} recorded points were restored, and are equal')
 
-    def test_a_restore_between_an_entry_and_its_skip_has_the_skip(self) -> None:
+    def test_a_rehearsal_does_not_run_a_request_that_a_crash_has_refused(self) -> None:
         cluster, archiver = self.start(1)
         cluster.kill('m0')
         plain_command = cluster.command
-        cluster.command = lambda name: ['env', 'FAULTY_BUGS=null', FAULTY, *plain_command(name)[1:]]  # type: ignore[method-assign]
+        cluster.command = lambda name: ['prlimit', '--core=0', 'env', 'FAULTY_BUGS=null',  # type: ignore[method-assign]
+                                        *plain_command(name)]
         cluster.start_all()
         command(*cluster.curl('m0', '/faulty.Rows/Put', {'key': 'null'}), code=52)
         cluster.processes['m0'].wait()
         cluster.start_all()
+        self.assertIn('which has crashed it', cluster.post('m0', '/faulty.Rows/Put', {'key': 'null'})['message'])
         archiver.finish()
-        index = requests_of(FAULTY, self.archive)[0]['index']
-        self.assertEqual([re.findall('"table":"([^"]*)"', row) for row in self.restored_dump('--index', index)[1]], [['$skipped']])
+        # The attempt that has crashed never reached the log.
+        self.assertEqual([request['changes'] for request in requests_of(FAULTY, self.archive, '--changes')], [[]])
+        self.assertIn(AGREEMENT, command(FAULTY, 'archive', 'rehearse', self.archive, FAULTY_BUGS='null'))
 
-    def diverge(self, *flags: str) -> tuple[ServiceCluster, str]:
-        """Returns a cluster whose first member has another row than the others, and the endpoints of those."""
-        cluster = ServiceCluster(FAULTY, str(self.folder), 3, flags=('--enable-log-api', *flags))
-        plain_command = cluster.command
-        bugs = {'m0': 'changed'}
-        cluster.command = lambda name: ['env', f'FAULTY_BUGS={bugs.get(name, "")}', *plain_command(name)]  # type: ignore[method-assign]
-        self.enterContext(cluster).wait_until_ready()
-        cluster.post('m1', '/faulty.Rows/Put', {'key': 'random', 'value': 'sound'})
-        return cluster, cluster.admin_endpoint('m1')
-
-    @slow
-    def test_the_archiver_replaces_the_base_of_a_member_that_repairs_itself(self) -> None:
-        cluster, sound = self.diverge()
-        archiver = self.enterContext(Archiver(LOCKSTEP, self.archive, cluster.admin_endpoints))
-        archiver.catch_up()
-        wait_until(lambda: 'may differ' in command(LOCKSTEP, 'archive', 'status', self.archive), 'the report of the divergence')
-        archiver.finish()
-        self.assertEqual(self.restored_dump('--latest')[1], self.dump('--endpoints', sound)[1])
-
-    @slow
-    def test_a_corrupt_member_gives_a_backup_only_to_an_operator_who_insists(self) -> None:
-        cluster, _ = self.diverge('--self-repair=off')
-        wait_until(lambda: 'CORRUPT' in str(cluster.post('m0', '/faulty.Rows/Get', {})), 'the alarm')
-        backup = self.folder / 'backup'
-        save = (LOCKSTEP, 'snapshot', 'save', backup, '--endpoints', cluster.admin_endpoint('m0'))
-        restore = (LOCKSTEP, 'snapshot', 'restore', backup, '--data-dir', self.folder / 'restored')
-        self.assertIn('--allow-corrupt', command(*save, code=5))
-        self.assertIn('Warning: the backup was saved during the CORRUPT alarm', command(*save, '--allow-corrupt'))
-        self.assertIn('Warning: the backup was saved during the CORRUPT alarm', command(LOCKSTEP, 'snapshot', 'status', backup))
-        self.assertIn('--allow-corrupt', command(*restore, code=1))
-        command(*restore, '--allow-corrupt')
-
-    def test_a_crash_after_the_point_does_not_lose_the_backup(self) -> None:
+    def test_the_list_shows_the_changed_rows(self) -> None:
         cluster, archiver = self.start(1)
-        archiver.finish()  # so no hash lies between the two writes
-        cluster.post('m0', '/faulty.Rows/Put', {'key': 'a'})
-        point = self.dump('--endpoints', cluster.admin_endpoints)
+        session = cluster.post('m0', '/lockstep.Sessions/Open', {})['id']
+        cluster.post('m0', '/faulty.Rows/Put', {'key': 'a', 'value': 'secret'}, f'lockstep-session: {session}', 'lockstep-sequence: 1')
+        cluster.post('m0', '/faulty.Rows/Remind', {'key': 'b'})
+        wait_until(lambda: cluster.post('m0', '/faulty.Rows/Get', {'key': 'b'}).get('value'), 'the timer')
+        archiver.finish()
+
+        self.assertEqual([request['method'] for request in requests_of(FAULTY, self.archive) if 'changes' not in request],
+                         ['Put', 'Remind'])
+        self.assertEqual([(request['method'], request['changes']) for request in requests_of(FAULTY, self.archive, '--changes')], [
+            ('Put', [{'table': 'rows', 'key': 'a'}]),
+            ('Remind', [{'table': 'reminders', 'key': 'b'}]),
+            ('(timers)', [{'table': 'reminders', 'key': 'b', 'erase': True}, {'table': 'rows', 'key': 'b'}])])
+        self.assertRegex(command(FAULTY, 'archive', 'list', self.archive, '--changes', '--values', '--method=Put'),
+                         r'^\d+ .* Put {key: "a" value: "secret"}\n    {"table":"rows","key":"a","value":"secret"}\n$')
+        self.assertIn('--changes', command(LOCKSTEP, 'archive', 'list', self.archive, '--changes', code=2))
+
+    def test_a_rehearsal_reports_each_difference_and_continues_from_the_archive(self) -> None:
+        cluster, archiver = self.start(1)
+        session = cluster.post('m0', '/lockstep.Sessions/Open', {})['id']
+        for sequence, key in ((1, 'random'), (1, 'random'), (2, 'a'), (3, 'random')):
+            cluster.post('m0', '/faulty.Rows/Put', {'key': key, 'value': f'v{sequence}'}, f'lockstep-session: {session}',
+                         f'lockstep-sequence: {sequence}')
+        cluster.post('m0', '/faulty.Rows/Remind', {'key': 'b'})
+        wait_until(lambda: cluster.post('m0', '/faulty.Rows/Get', {'key': 'b'}).get('value'), 'the timer')
+        archiver.finish()
+        rehearse = (FAULTY, 'archive', 'rehearse', self.archive)
+        self.assertIn(AGREEMENT, command(*rehearse))
+        self.assertIn(AGREEMENT, command(*rehearse, '--against', self.folder / 'not needed'))
+
+        # The retry gets the recorded response, so it does not differ.
+        indexes = [request['index'] for request in requests_of(FAULTY, self.archive)]
+        expected = ''.join(f'entry {index}, Put {{key: "random" value: "{value}"}}:\n'
+                           f'  the members: {{"table":"rows","key":"random","value":"{value}"}}\n'
+                           f'  this build:  {{"table":"rows","key":"random","value":"{value}x.*\n'
+                           f'  the members: responds {{value: "{value}"}}\n'
+                           f'  this build:  responds {{value: "{value}x.*\n' for index, value in ((indexes[0], 'v1'), (indexes[-2], 'v3')))
+        self.assertRegex(command(*rehearse, code=3, FAULTY_BUGS='random'),
+                         '^' + expected + r"This build differs from the members' in 2 of \d+ commands.\n$")
+
+        output = command(*rehearse, code=3, FAULTY_BUGS='throw')
+        self.assertRegex(output, '(?s)runs timers:.*the members: does not change that row\n  this build:  {"table":"[$]parked".* in 1 of')
+        self.assertIn('"value":"fired"}\n  this build:  does not change that row', output)
+
+    def test_a_failure_of_work_and_a_lack_of_space_are_no_differences(self) -> None:
+        cluster, archiver = self.start(1)
+        cluster.kill('m0')
+        plain_command = cluster.command
+        cluster.command = lambda name: ['env', 'FAULTY_BUGS=throw', *plain_command(name),  # type: ignore[method-assign]
+                                        f'--quota-backend-bytes={4 << 20}']
+        cluster.start_all()
+        cluster.post('m0', '/faulty.Rows/Remind', {'key': 'b'})
+        cluster.processes['m0'].wait_for_log("parked a handler's work")
+        keys = map(str, itertools.count())
+        wait_until(lambda: cluster.post('m0', '/faulty.Rows/Put', {'key': next(keys), 'value': 'v' * 100_000}).get('code') == 8,
+                   'a refusal')
+        archiver.finish()
+        self.assertEqual(requests_of(FAULTY, self.archive, '--changes')[-1]['changes'], [])
+        self.assertIn(AGREEMENT, command(another_build(str(self.folder)), 'archive', 'rehearse', self.archive, FAULTY_BUGS='throw'))
+
+    def test_a_slow_timer_in_a_rehearsal_is_no_difference(self) -> None:
+        """After such a timer an evaluation ends each tick at its first timer, although the members have fired several."""
+        cluster, archiver = self.start(1)
+        channel = self.enterContext(cluster.channel('m0'))
+        remind = channel.unary_unary('/faulty.Rows/Remind', ROW.SerializeToString)
+        remind(ROW(key='patient'), timeout=60)
+
+        def has_tick_of_several_timers() -> bool:
+            for call in [remind.future(ROW(key=str(number)), timeout=60) for number in range(50)]:
+                call.result()
+            ticks = requests_of(FAULTY, self.archive, '--changes', '--method=(timers)')
+            return any(len(tick['changes']) > 2 for tick in ticks[1:])
+        wait_until(has_tick_of_several_timers, 'a tick with several timers', interval=0.5)
+        archiver.finish()
+        self.assertIn(AGREEMENT, command(FAULTY, 'archive', 'rehearse', self.archive, FAULTY_BUGS='patient'))
+
+    def test_a_restore_runs_no_handler(self) -> None:
+        cluster, archiver = self.start(1)
         cluster.post('m0', '/faulty.Rows/Put', {'key': 'null'})
-        archiver.start()
+        cluster.post('m0', '/faulty.Rows/Put', {'key': 'random'})
+        cluster.post('m0', '/faulty.Rows/Remind', {'key': 'abort'})
+        cluster.post('m0', '/faulty.Rows/Send', {'key': 'trap'})
+        wait_until(lambda: all(cluster.post('m0', '/faulty.Rows/Get', {'key': key}).get('value') for key in ('abort', 'trap')), 'the work')
+        point = self.dump('--endpoints', cluster.admin_endpoints)
         archiver.finish()
         backup = self.folder / 'backup'
-        output = command('prlimit', '--core=0', FAULTY, 'archive', 'restore', self.archive, '-o', backup, '--index', point[0],
-                         code=-signal.SIGSEGV, FAULTY_BUGS='null', TMPDIR=str(self.folder))
-        self.assertIn('is complete but unconfirmed', output)
+        bugs = 'null random abort trap'
+        output = command(FAULTY, 'archive', 'restore', self.archive, '-o', backup, '--index', point[0], FAULTY_BUGS=bugs)
+        self.assertIn("has reached a state with a member's hash", output)
+        self.assertNotIn('unconfirmed', output)
         self.assertEqual(self.dump(backup), point)
+        self.assertIn('The state equals the members', command(FAULTY, 'archive', 'verify', self.archive, FAULTY_BUGS=bugs))
 
     def test_only_an_administrator_may_follow_and_callers_are_named(self) -> None:
         authority = Authority(str(self.folder / 'pki'))
@@ -170,19 +223,10 @@ class ServiceTest(unittest.TestCase):
         archiver.finish()
 
         # The variable makes the same file behave like another build.
-        released = self.folder / 'released build'
-        released.write_text(f'#!/bin/sh\nexec env -u FAULTY_BUGS "{FAULTY}" "$@"\n', encoding='utf-8')
-        released.chmod(0o700)
-        rehearse = (FAULTY, 'archive', 'rehearse', self.archive, '--against')
-        self.assertIn('Both builds make the same changes', command(*rehearse, released))
         began = time.monotonic()
-        output = command(*rehearse, released, code=3, FAULTY_BUGS='changed')
+        output = command(FAULTY, 'archive', 'rehearse', self.archive, code=3, FAULTY_BUGS='random')
         print(f'{output}({time.monotonic() - began:.1f} s)')
-        self.assertIn(f'differ in entry {indexes[0]}, Put {{key: "random" value: "v"}}:', output)
-        self.assertRegex(output, 'this build puts .*"v!".* table rows\n.*the other one puts .*"v".* table rows')
-        self.assertIn('differs from the member', command(FAULTY, 'archive', 'verify', self.archive, code=1, FAULTY_BUGS='changed'))
-        self.assertIn('use the build that the members ran', command(*rehearse, FAULTY, code=1, FAULTY_BUGS='changed'))
-        self.assertIn('--against must name the build', command(*rehearse, self.folder / 'none', code=1))
+        self.assertEqual(re.findall(r'(?m)^entry .*', output), [f'entry {indexes[0]}, Put {{key: "random" value: "v"}}:'])
 
         began = time.monotonic()
         output = command(FAULTY, 'simulator', 'archive', 'bisect', self.archive, code=3)
