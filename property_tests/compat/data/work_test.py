@@ -14,11 +14,12 @@ from pathlib import Path
 from typing import Any
 
 from property_tests.compat.data.work_member import WorkMember, step
-from property_tests.support.member import wait_until
+from property_tests.support.member import metric, wait_until
 
 DATA, WORKD = (Path(path).resolve() for path in sys.argv[1:3])
 RECORDING_COUNT = 9
 ARCHIVE_COUNT = 4
+OUTCOMES_LEVEL = 23  # work can be retried from this level on
 AUTOMATIC = '--upgrade-finalization=automatic'
 
 
@@ -70,6 +71,7 @@ class ReleasedWork(unittest.TestCase):
         names = {f'{action} {cause} at 19' for action in ('SET', 'START', 'SEND') for cause in ('throws', 'crashes')}
         self.assertFalse(names & set(member.state().rows))
 
+        wait_until(lambda: metric(member.client_url, 'lockstep_feature_level') >= OUTCOMES_LEVEL, 'the finalization')
         wait_until(lambda: not member.crashes().handlers, 'this build to enable the handlers')
         member.run(*(step('PLAN', name, 'succeed') for name in names))
         for work in member.crashes().failed:

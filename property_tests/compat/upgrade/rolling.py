@@ -12,6 +12,22 @@ ENTRIES_PER_STEP = 500
 LEVEL = 'lockstep_feature_level'
 
 
+class SocketCluster(Cluster):
+    """Its members admit administrators on a socket of their own, which a release without `admin.sock` can do too."""
+
+    def socket_url(self, name: str) -> str:
+        return f'unix://{self.directory}/{name}.sock'
+
+    def command(self, name: str) -> list[str]:
+        command: list[str] = super().command(name)
+        command[command.index('--listen-client-urls') + 1] += ',' + self.socket_url(name)
+        return [*command, '--admin-names=unix:']
+
+    @property
+    def endpoints(self) -> str:
+        return ','.join(map(self.socket_url, self.names))
+
+
 def wait_for_entries(cluster: Cluster) -> None:
     applied = 'etcd_server_proposals_applied_total'
     wanted = max(metric(cluster.client_url(name), applied) for name in cluster.names) + ENTRIES_PER_STEP
