@@ -166,6 +166,22 @@ TEST_CASE("what a later member adds to a message of version 1 is skipped, and th
   }
 }
 
+TEST_CASE("a heartbeat that announces a pause is that of release 0.7.0") {
+  const raft::Message heartbeat = raft::Heartbeat{base::Term(9), base::LogIndex(41), {5}, 300};
+  const peer::Lane lane = peer::lane_of(heartbeat);
+  Pieces pieces("docs/formats/peer.md, version 1: a heartbeat with a pause");
+  pieces.add("heartbeat", packet_of(lane, heartbeat));
+  check_golden("peer-v1-with-pause.txt", pieces.text());
+
+  const auto pause_in = [lane](const std::string& file) {
+    peer::PacketReader reader(hello().salt(lane), 1U << 20U);
+    const peer::Content content = reader.read(Pieces::read(read_golden(file))["heartbeat"]).value();
+    return std::get<raft::Heartbeat>(std::get<raft::Message>(content)).pause_ticks;
+  };
+  CHECK_EQ(pause_in("peer-v1-with-pause.txt"), 300);
+  CHECK_EQ(pause_in(std::string(kPeer)), 0);
+}
+
 TEST_CASE("the metadata of version 1 says who calls") {
   rpc::Metadata metadata;
   for (const auto& piece : Pieces::read(read_golden(std::string(kPeer)))) {

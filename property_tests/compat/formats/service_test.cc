@@ -3,19 +3,25 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
+#include <set>
 #include <string>
+#include <string_view>
 #include <tuple>
 
+#include "core/service/answer.h"
 #include "core/service/command.h"
 #include "core/service/crash/applied_note.h"
 #include "core/service/crash/record.h"
 #include "core/service/crash/running_note.h"
 #include "core/service/fingerprint.h"
+#include "core/service/outcome.h"
 #include "core/service/protocol.h"
 #include "core/service/state/deadlines.h"
 #include "core/service/state/edits.h"
 #include "core/service/state/header.h"
 #include "core/service/state/idempotency_keys.h"
+#include "core/service/state/row_format.h"
 #include "lockstep/encoding.h"
 #include "lockstep/migration.h"
 #include "property_tests/compat/formats/golden.h"
@@ -121,7 +127,7 @@ TEST_CASE("the marks of a full store, the crash of one request and the running n
   auto golden = Pieces::read(read_golden("service-level-16.txt"));
   CHECK_FALSE(service::decode_result(service::decode(golden["outbox_result"]).value()).value().may_grow);
   CHECK(service::decode_crash_command(golden["count_crash"]).value().request == request);
-  CHECK(offsetof(Note::Memory, storing) == 8 * sizeof slot);
+  CHECK(offsetof(Note::Memory, unused) == 8 * sizeof slot);
   CHECK(offsetof(Note::Memory, deliveries) == 13 * sizeof slot);
   CHECK(sizeof(Note::Memory) == 256 * sizeof slot);
 }
@@ -272,6 +278,104 @@ TEST_CASE("migrations and a hold of the outboxes have the bytes of feature level
   const lockstep::detail::MigrationProgress progress = lockstep::detail::decode_progress(golden["progress"]).value();
   CHECK(std::tie(progress.counts.read, progress.counts.written, progress.counts.omitted, progress.step_rows, progress.next_key) ==
         std::tuple(1U, 2U, 3U, 4U, "key"));
+}
+
+TEST_CASE("entries with an outcome, and the crash record of a write, are those of feature level 23") {
+  using service::CommandKind;
+  const auto encoded = [](const service::LoggedOutcome& outcome) {
+    std::string bytes;
+    service::append_outcome(bytes, outcome);
+    return bytes;
+  };
+  const service::Stamp stamp{base::Instant(base::Duration(0x0102)), {0x0304}};
+  const std::string call = service::encode({CommandKind::call, 300, 2, "Put", "request", stamp});
+  service::Answer response;
+  response.begin_response() += "response";
+  std::string conditions;
+  for (const char* const condition : {"first", "second"}) service::append_condition(conditions, condition);
+  std::string changes;
+  service::append_change(changes, {service::encode_row({"jobs", "new", "value"}), true, false});
+  service::append_change(changes, {service::encode_row({"jobs", "read", std::string(40, 'v')}), true, true});
+  service::append_change(changes, {service::encode_row({"ready", "old", {}}), false, false});
+  service::Header header;
+  header.name = "jobs.Queue";
+  header.version = 2;
+  header.level = 23;
+
+  Pieces pieces("docs/formats/service.md, feature level 23");
+  pieces.add("call", encoded({call, 0xb1d, 1000, 1, false, {}, conditions, response.encoded(), changes}));
+  pieces.add("error", encoded({call, 0xb1d, 1001, 1, false, {}, {}, service::Answer::error({rpc::StatusCode::not_found, "no"}).encoded()}));
+  pieces.add("wait", encoded({call, 0xb1d, 1002, 1, false, {}, {}, service::Answer::wait().encoded()}));
+  pieces.add("set_version", encoded({service::encode({CommandKind::set_version, 0, 2, "jobs.Queue"}),
+                                     0xb1d,
+                                     1003,
+                                     3,
+                                     true,
+                                     encode(header),
+                                     {},
+                                     service::Answer().encoded()}));
+  const auto role = static_cast<std::uint64_t>(service::HandlerRole::write);
+  pieces.add("record", service::path_of({{}, 0xabc, role, service::CrashRecord::kNoPromise, 5, base::hash64("Put")}).data());
+  // Sessions store it.
+  pieces.add("refusal", service::request_crashed().message);
+  check_golden("service-level-23.txt", pieces.text());
+
+  auto golden = Pieces::read(read_golden("service-level-23.txt"));
+  service::LoggedOutcome outcome = service::decode_outcome(golden["call"]).value();
+  CHECK(std::tie(outcome.command, outcome.build, outcome.based_on, outcome.write_count, outcome.wakes_all, outcome.header) ==
+        std::tuple(call, 0xb1dU, 1000U, 1U, false, ""));
+  CHECK(service::Answer::decode(std::string(outcome.answer)).payload() == "response");
+  for (const char* const condition : {"first", "second"}) CHECK(service::take_condition(outcome.conditions).value() == condition);
+  CHECK(outcome.conditions.empty());
+  for (const auto& expected : {std::tuple("new", 5U, true, false), {"read", 40U, true, true}, {"old", 0U, false, false}}) {
+    const service::LoggedChange change = service::take_change(outcome.changes).value();
+    const service::RowParts row = service::decode_row(change.row).value();
+    CHECK(std::tuple(row.key, row.value.size(), change.is_put, change.is_cached) == expected);
+  }
+  CHECK(outcome.changes.empty());
+  CHECK(service::decode(golden["call"]).value().payload == "request");
+
+  CHECK(service::Answer::kind_of(service::decode_outcome(golden["error"]).value().answer) == service::Answer::Kind::error);
+  CHECK(service::Answer::kind_of(service::decode_outcome(golden["wait"]).value().answer) == service::Answer::Kind::wait);
+  const service::LoggedOutcome raised = service::decode_outcome(golden["set_version"]).value();
+  CHECK(raised.wakes_all);
+  CHECK(service::decode_header(raised.header).value().has_decisions_of(header));
+  CHECK(service::parse_crash_record(golden["record"].substr(service::kCrashesDirectory.size() + 1)).value().is_of_command());
+}
+
+TEST_CASE("a truncated or malformed outcome is refused") {
+  auto golden = Pieces::read(read_golden("service-level-23.txt"));
+  const std::string whole = golden["call"];
+  const service::LoggedOutcome outcome = service::decode_outcome(whole).value();
+  const auto offset_of = [&whole](std::string_view part) { return static_cast<std::size_t>(part.data() - whole.data()); };
+  const auto is_well_formed = [](std::string_view bytes) {
+    std::optional<service::LoggedOutcome> decoded = service::decode_outcome(bytes);
+    while (decoded && !decoded->changes.empty()) {
+      if (!service::take_change(decoded->changes)) return false;
+    }
+    return decoded && service::decode(bytes);
+  };
+
+  // The changes have no count, so only the checksum of the log detects a cut between two of them.
+  std::set<std::size_t> ends_of_changes;
+  for (std::string_view rest = outcome.changes; !rest.empty(); service::take_change(rest)) ends_of_changes.insert(offset_of(rest));
+  REQUIRE_EQ(ends_of_changes.size(), 3);
+  for (std::size_t size = 0; size < whole.size(); ++size) {
+    CAPTURE(size);
+    CHECK_EQ(is_well_formed(std::string_view(whole).substr(0, size)), ends_of_changes.contains(size));
+  }
+
+  const auto with_byte = [](std::string bytes, std::size_t offset, char byte) {
+    bytes.at(offset) = byte;
+    return bytes;
+  };
+  CHECK(is_well_formed(whole));
+  CHECK_FALSE(is_well_formed(with_byte(whole, 0, service::kEntryWithOutcome + 1)));
+  CHECK_FALSE(is_well_formed(with_byte(whole, offset_of(outcome.command), service::kEntryWithOutcome)));  // nested
+  CHECK_FALSE(is_well_formed(with_byte(whole, offset_of(outcome.command), 3)));                           // the command of a node
+  CHECK_FALSE(is_well_formed(with_byte(whole, offset_of(outcome.header) - 2, 2)));                        // an unknown flag
+  const std::string& waits = golden["wait"];
+  CHECK_FALSE(is_well_formed(with_byte(waits.substr(0, waits.size() - 1), waits.size() - 2, 0)));  // an empty answer
 }
 
 }  // namespace formats
