@@ -42,7 +42,7 @@ TEST_CASE("start() returns what is wrong") {
   };
   CHECK(says(refusal("--name", "a"), "without its dashes"));
   CHECK(refusal("election-timeout", "soon").code == Code::invalid_argument);
-  CHECK(says(refusal("handler-timeout", "1s"), "needs a process of its own"));
+  CHECK(says(refusal("handler-timeout", "1m"), "needs a process of its own"));
   CHECK(says(refusal("flight-recorder-bytes", "100000000"), "needs a process of its own"));
   CHECK(says(refusal("listen-client-http-urls", rig.free_url()), "requires --listen-client-urls"));
   CHECK(says(error_of(lockstep::start(rig.options(), nullptr)), "factory"));

@@ -106,8 +106,9 @@ ServiceProgram::ServiceProgram(std::string name, const std::string& service, std
        {"enable-edit", Kind::boolean, Support::used, "false", "let administrators read and change rows with the command `edit`"}});
   add_flags_after(
       "self-repair",
-      {{"handler-timeout", Kind::duration, Support::used, "0s",
-        "end the process if a handler runs for this long outside the store's reads, and count that as its crash; at least 100ms; 0: no limit"},
+      {{"handler-timeout", Kind::duration, Support::used, "1m",
+        "end the process if a handler other than a delivery runs for this long outside the store's reads, and count that as its crash; at least "
+        "100ms; 0: no limit"},
        {"unsafe-skip-schema-check", Kind::boolean, Support::used, "false",
         "start even if this build does not fit the stored schema, and replace that once all members run it; rows are not converted"},
        {"unsafe-skip-replay-check", Kind::boolean, Support::used, "false",

@@ -30,7 +30,11 @@ class CallbackTarget final : public io::real::LogTarget {
 
 Parsed<bool> check_needs_no_process(const Settings& settings) {
   for (const std::string_view flag : {"check", "flight-recorder-bytes", "flight-recorder-renew", "handler-timeout", "version"}) {
-    if (!settings.is_set(flag) || is_default(*settings.program->find_flag(flag), settings.get(flag))) continue;
+    if (!settings.is_set(flag)) continue;
+    // An embedded member has no watchdog, so it cannot keep the default limit either.
+    const bool is_off = flag == "handler-timeout" ? duration_of(settings, flag) == base::Duration()
+                                                  : is_default(*settings.program->find_flag(flag), settings.get(flag));
+    if (is_off) continue;
     return refuse(ExitCode::failed, "the setting \"" + std::string(flag) + "\" needs a process of its own; remove it, or use serve()");
   }
   return true;

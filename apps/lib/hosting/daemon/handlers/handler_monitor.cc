@@ -23,6 +23,8 @@ namespace {
 // By default it is ignored, so a late one harms nothing.
 constexpr int kWatchdogSignal = SIGURG;
 constexpr base::Duration kWatchdogInterval = std::chrono::milliseconds(100);
+// An interval that has lasted this long is taken for a pause of the whole process.
+constexpr base::Duration kPausedInterval = 5 * kWatchdogInterval;
 constexpr base::Duration kReportTimeout = std::chrono::seconds(3);
 
 std::atomic<HandlerMonitor*> the_monitor = nullptr;
@@ -105,7 +107,9 @@ void HandlerMonitor::enter(const service::RunningHandler& handler) {
   }
   HandlerNotes::enter(handler);
   running_handler.store(&handler, std::memory_order_release);
-  if (!handler.may_block) runs_.store(runs_.load(std::memory_order_relaxed) + 1, std::memory_order_release);
+  if (handler.may_block) return;
+  has_record_.store(handler.record.has_value(), std::memory_order_release);
+  runs_.store(runs_.load(std::memory_order_relaxed) + 1, std::memory_order_release);
 }
 
 void HandlerMonitor::leave() {
@@ -215,7 +219,8 @@ void HandlerMonitor::start_watchdog(base::Duration limit) {
   ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
 }
 
-// It counts its own intervals instead of reading a clock, so a pause of the whole process does not make a handler slow.
+// It adds up only the intervals that have ended in time, so pauses of the whole process do not make a handler slow. A debugger makes one
+// for each step.
 void HandlerMonitor::watch(base::Duration limit) {
   std::uint64_t run = 0;
   std::uint64_t read = 0;
@@ -223,6 +228,7 @@ void HandlerMonitor::watch(base::Duration limit) {
   base::Duration own_time{};  // that part of it which is not in the store's reads
   bool waited_for_disk = false;
   for (;;) {
+    const auto began = std::chrono::steady_clock::now();
     const bool has_report = wait_for(report_filled_, kWatchdogInterval);
     if (is_stopping_) return;
     if (has_report) {
@@ -232,6 +238,8 @@ void HandlerMonitor::watch(base::Duration limit) {
       continue;
     }
     end_caution_if_due();
+    if (std::chrono::steady_clock::now() - began >= kPausedInterval) continue;
+
     const std::uint64_t last_run = std::exchange(run, runs_.load());
     const bool is_same_run = run == last_run && run % 2 == 1;
     run_time = is_same_run ? run_time + kWatchdogInterval : base::Duration();
@@ -245,7 +253,7 @@ void HandlerMonitor::watch(base::Duration limit) {
     if (std::exchange(waited_for_disk, waits_for_disk) != waits_for_disk && files() != nullptr)
       files()->set_waiting_for_disk(waits_for_disk);
 
-    if (limit > base::Duration() && own_time >= limit) interrupt(run, HandlerReport::Event::timed_out);
+    if (limit > base::Duration() && own_time >= limit && has_record_) interrupt(run, HandlerReport::Event::timed_out);
     else if (run_time == kSlowHandlerTime) interrupt(run, HandlerReport::Event::is_slow);
   }
 }

@@ -41,7 +41,7 @@ class HandlerMonitor final : public HandlerNotes, private flight::CrashListener 
   void on_member_starting(const std::string& data_directory, const lockstep::detail::Definition& definition,
                           base::Duration handler_timeout) override;
   // Starts a thread that reports a handler after five seconds. With a `limit`, one that spends more time outside the store's reads counts as
-  // crashed. Later calls have no effect.
+  // crashed, if it has a crash record. Without one it would end every later process too. Later calls have no effect.
   void start_watchdog(base::Duration limit);
 
   void enter(const service::RunningHandler& handler) override;
@@ -66,6 +66,7 @@ class HandlerMonitor final : public HandlerNotes, private flight::CrashListener 
   const pid_t loop_thread_id_ = ::gettid();
   std::atomic<std::uint64_t> runs_ = 0;   // counts each enter() and leave() of the loop's thread, so it is odd within a handler
   std::atomic<std::uint64_t> reads_ = 0;  // likewise, it is odd within one of the store's reads
+  std::atomic<bool> has_record_ = false;  // the handler that the loop's thread has entered last
 
   // What the watchdog wants of the loop's thread, if that is still in this run.
   std::atomic<std::uint64_t> interrupted_run_ = 0;

@@ -10,6 +10,9 @@ namespace hosting::inline lockstep_internal {
 namespace {
 
 constexpr std::size_t kFunctionsInSummary = 3;
+constexpr std::string_view kCommittedAdvice =
+    "the log entry was committed before the upgrade of Lockstep was finalized, so this member runs it at every start; go back to the "
+    "previous release, or deploy a fix";
 
 std::string_view predicate_of(HandlerReport::Event event) {
   switch (event) {
@@ -39,18 +42,16 @@ void HandlerReport::fill(Event event, std::string_view cause, const service::Run
   key_.set(handler.key);
   key_text_ = handler.key_text;
   entry_ = handler.entry;
+  is_committed_ = entry_ != base::LogIndex() && !handler.record;
   stack_.capture(signal_frame);
 }
 
 void HandlerReport::log() const {
-  // A field named `caller` would replace the program's name.
-  const std::vector<std::pair<std::string_view, std::string>> texts = {{"handler", name_.get()},
-                                                                       {"kind", kind_.get()},
-                                                                       {"key", key()},
-                                                                       {"log-index", entry_ != base::LogIndex() ? to_text(entry_) : ""},
-                                                                       {"called-by", caller_.get()},
-                                                                       {"error", cause_.get()},
-                                                                       {"stacktrace", stack_text(stack_.frames())}};
+  const std::string advice(is_committed_ && event_ == Event::crashed ? kCommittedAdvice : "");
+  // The index of an entry that never reaches the log will be that of another. A field named `caller` would replace the program's name.
+  const std::vector<std::pair<std::string_view, std::string>> texts = {
+      {"handler", name_.get()},     {"kind", kind_.get()},   {"key", key()},     {"log-index", is_committed_ ? to_text(entry_) : ""},
+      {"called-by", caller_.get()}, {"error", cause_.get()}, {"advice", advice}, {"stacktrace", stack_text(stack_.frames())}};
   std::vector<io::LogField> fields;
   for (const auto& [name, text] : texts) {
     if (!text.empty()) fields.push_back({name, std::string_view(text)});

@@ -54,6 +54,7 @@ class HandlerReport {
   Excerpt key_;
   std::string (*key_text_)(std::string_view) = nullptr;
   base::LogIndex entry_;
+  bool is_committed_ = false;  // its entry is, so every later process runs it again
   StackTrace stack_;
 };
 
