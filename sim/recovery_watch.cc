@@ -103,6 +103,7 @@ void RecoveryWatch::on_probe(std::uint32_t member, base::Mark probe) {
     hindrances_.hinder_member(member, now() + 2 * rules_.election_timeout);
   if (is_transfer || probe == base::Mark::proposal_passed_on || probe == base::Mark::proposal_beyond_uncommitted)
     group_commit_.on_refused(member, now());
+  if (probe == base::Mark::service_barrier_holds) group_commit_.on_held(member);
   needless_.on_probe(member, probe, now());
   if (probe == base::Mark::gate_kept) steady_.on_log_full(member, now());
 }

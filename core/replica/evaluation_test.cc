@@ -180,6 +180,23 @@ TEST_CASE("held commands keep their order, and others pass them") {
   cluster.check_all_have("a b h1 h2 ");
 }
 
+TEST_CASE("held commands of other members have a limit, and leave room for the leader's own") {
+  Options options;
+  options.kept_bytes_max = 100'000;
+  EvaluatingCluster cluster(options);
+  cluster.leader().machine.is_holding = true;
+  for (int i = 0; i < 30; ++i) {
+    cluster.propose(cluster.follower(), "h" + std::string(10'000, 'x'));
+    cluster.run_for(20ms);
+  }
+  cluster.propose(cluster.leader(), "a");
+  cluster.run_for(1s);
+  cluster.check_all_have("a ");
+  cluster.leader().machine.is_holding = false;
+  cluster.run_for(10s);
+  CHECK_EQ(cluster.leader().machine.evaluation_count, 11);
+}
+
 TEST_CASE("a leader evaluates nothing that Raft has no room for") {
   Options options;
   options.kept_bytes_max = 100'000;

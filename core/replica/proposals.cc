@@ -33,11 +33,21 @@ void Proposals::abandon(Proposal& proposal) {
   const auto queued = std::lower_bound(queued_.begin(), queued_.end(), request_id,
                                        [](const QueuedCommand& one, std::uint64_t id) { return one.request_id < id; });
   if (queued != queued_.end() && queued->request_id == request_id) {
-    --queued_count_;
-    queued_bytes_ -= queued->record->size();
-    queued->record.reset();
+    release(*queued);
     forget_abandoned();
   }
+}
+
+void Proposals::release(QueuedCommand& command) {
+  if (command.record == nullptr) return;
+  ASSERT(queued_count_ > 0 && queued_bytes_ >= command.record->size());
+  --queued_count_;
+  queued_bytes_ -= command.record->size();
+  if (command.is_forwarded) {
+    --forwarded_count_;
+    forwarded_bytes_ -= command.record->size();
+  }
+  command.record.reset();
 }
 
 // While there is no leader nobody else takes them out.
@@ -75,11 +85,8 @@ Proposals::Batch Proposals::next_batch(std::uint64_t bytes_max, std::uint64_t en
 
 void Proposals::drop(const Batch& batch) {
   ASSERT(batch.queued_count <= queued_.size());
-  ASSERT(batch.propose.items.size() <= queued_count_);
-  ASSERT(batch.size_bytes <= queued_bytes_);
+  for (std::size_t i = 0; i < batch.queued_count; ++i) release(queued_[i]);
   queued_.erase(queued_.begin(), queued_.begin() + static_cast<std::ptrdiff_t>(batch.queued_count));
-  queued_count_ -= batch.propose.items.size();
-  queued_bytes_ -= batch.size_bytes;
 }
 
 void Proposals::offer(const std::function<Choice(std::string_view record)>& choose) {
@@ -87,10 +94,7 @@ void Proposals::offer(const std::function<Choice(std::string_view record)>& choo
   for (; next != queued_.end(); ++next) {
     const Choice choice = next->record != nullptr ? choose(*next->record) : Choice::leave;
     if (choice == Choice::stop) break;
-    if (choice == Choice::leave) continue;
-    --queued_count_;
-    queued_bytes_ -= next->record->size();
-    next->record.reset();
+    if (choice == Choice::take) release(*next);
   }
   queued_.erase(std::remove_if(queued_.begin(), next, [](const QueuedCommand& one) { return one.record == nullptr; }), next);
 }
@@ -100,6 +104,8 @@ void Proposals::add(const raft::ForwardedProposal& proposal) {
     ASSERT(item.data != nullptr);
     queued_bytes_ += item.data->size();
     ++queued_count_;
+    forwarded_bytes_ += item.data->size();
+    ++forwarded_count_;
     // The id is a place in the queue: the command has that of its proposer.
     queued_.push_back({std::exchange(next_request_id_, next_request_id_ + 2), item.data, true});
   }
@@ -107,10 +113,7 @@ void Proposals::add(const raft::ForwardedProposal& proposal) {
 
 void Proposals::forget_forwarded() {
   for (QueuedCommand& one : queued_) {
-    if (!one.is_forwarded || one.record == nullptr) continue;
-    --queued_count_;
-    queued_bytes_ -= one.record->size();
-    one.record.reset();
+    if (one.is_forwarded) release(one);
   }
   forget_abandoned();
 }

@@ -97,6 +97,9 @@ class Proposals {
   std::size_t waiting_count() const { return waiting_.size(); }
   std::uint64_t entry_count() const { return queued_count_ + passed_on_.items.size(); }
   std::uint64_t size_bytes() const { return queued_bytes_ + passed_on_bytes_; }
+  // The part of that which other members have forwarded to this leader.
+  std::uint64_t forwarded_count() const { return forwarded_count_; }
+  std::uint64_t forwarded_bytes() const { return forwarded_bytes_; }
 
  private:
   struct QueuedCommand {
@@ -107,6 +110,7 @@ class Proposals {
 
   void forget(Proposal& proposal);  // nobody waits for it here
   void forget_abandoned();
+  void release(QueuedCommand& command);  // frees its record; the caller removes it from the queue
 
   const std::uint64_t abandoned_max_;
   std::uint64_t next_request_id_ = 0;
@@ -115,6 +119,8 @@ class Proposals {
   std::vector<QueuedCommand> queued_;           // by request id: of this turn, or until there is a leader that takes them
   std::uint64_t queued_count_ = 0;              // of those that are not abandoned
   std::uint64_t queued_bytes_ = 0;              // of their records
+  std::uint64_t forwarded_count_ = 0;
+  std::uint64_t forwarded_bytes_ = 0;
   raft::Propose passed_on_;
   std::uint64_t passed_on_bytes_ = 0;
   std::uint32_t passed_on_ticks_ = 0;           // since the first of them came

@@ -49,9 +49,12 @@ base::Status Proposer::gate(std::uint64_t unapplied_entries_max) const {
   if (limiter_.is_too_long(proposals_.entry_count(), proposals_.size_bytes())) {
     return base::fail(base::Code::overloaded, "writes are throttled until a lagging member catches up, and the queue is full");
   }
+  // An evaluator may hold forwarded commands until one of this member's own is applied, so they must not keep that one out.
+  const std::uint64_t queued_count = proposals_.entry_count() - (evaluation_ ? proposals_.forwarded_count() : 0);
+  const std::uint64_t queued_bytes = proposals_.size_bytes() - (evaluation_ ? proposals_.forwarded_bytes() : 0);
   const raft::Log& log = driver_.raft().log();
-  if (log.entry_count() + proposals_.entry_count() >= driver_.options.kept_entries_max ||
-      log.size_bytes() + proposals_.size_bytes() >= driver_.options.kept_bytes_max) {
+  if (log.entry_count() + queued_count >= driver_.options.kept_entries_max ||
+      log.size_bytes() + queued_bytes >= driver_.options.kept_bytes_max) {
     driver_.world.observer.reached(base::Mark::gate_kept);
     return base::fail(base::Code::overloaded, "the Raft log is full and cannot be truncated until the store catches up");
   }
@@ -109,7 +112,10 @@ bool Proposer::pass_on(const raft::ForwardedProposal& proposal) {
 bool Proposer::slow_down(const raft::ForwardedProposal& proposal) {
   const bool is_queueing = evaluation_ || is_throttled() || is_refused_;
   if (!is_queueing || !driver_.leads() || proposal.term != driver_.raft().term()) return false;
-  proposals_.add(proposal);
+  // The senders' gates do not see this queue. Their clients time out, as if the network had lost the proposal.
+  const bool is_full = evaluation_ && proposals_.forwarded_bytes() >= driver_.options.kept_bytes_max;
+  if (is_full) driver_.world.observer.reached(base::Mark::gate_kept);
+  else proposals_.add(proposal);
   return true;
 }
 
@@ -177,9 +183,11 @@ bool Proposer::propose_queued(const Rate& allowance) {
 }
 
 void Proposer::evaluate_queued() {
-  if (driver_.raft().is_handing_over()) return;
-  if (proposals_.has_passed_on()) proposals_.add({driver_.raft().term(), proposals_.take_passed_on().items});
-  if (proposals_.is_queue_empty() || !evaluation_->may_append()) return;
+  const bool is_handing_over = driver_.raft().is_handing_over();
+  if (proposals_.has_passed_on() && !is_handing_over) proposals_.add({driver_.raft().term(), proposals_.take_passed_on().items});
+  if (proposals_.is_queue_empty()) return;
+  if (is_handing_over) return driver_.world.observer.reached(base::Mark::proposal_while_handing_over);
+  if (!evaluation_->may_append()) return driver_.world.observer.reached(base::Mark::proposal_beyond_uncommitted);
   const Rate allowance = take_allowance();
   if (allowance.entries == 0) return;
   const Rate appended = evaluation_->append_slice(allowance);

@@ -9,8 +9,8 @@ namespace service::testing {
 namespace {
 
 // Lets a test call what a constructor would.
-struct Draft : lockstep::Service {
-  explicit Draft(std::string name = "script.Script", std::uint32_t version = 1) : Service(std::move(name), version) {}
+struct Sketch : lockstep::Service {
+  explicit Sketch(std::string name = "script.Script", std::uint32_t version = 1) : Service(std::move(name), version) {}
   using Service::drop;
   using Service::gauge;
   using Service::method;
@@ -23,58 +23,58 @@ struct Draft : lockstep::Service {
   lockstep::Next<script::Text> cursor(const lockstep::Read& at, script::Text& /*request*/) const { return at.wait(); }
   void hook(lockstep::Write& /*at*/) {}
 
-  static void add_outbox(Draft& draft, lockstep::OutboxOptions options) {
+  static void add_outbox(Sketch& sketch, lockstep::OutboxOptions options) {
     const auto deliver = [](int request, const lockstep::Delivery& /*delivery*/) { return request; };
-    const auto handle = [](Draft& /*draft*/, lockstep::Write& /*at*/, int /*request*/, int /*response*/) {};
-    const lockstep::Outbox<int, int> outbox(&draft, "o", deliver, handle, options);
+    const auto handle = [](Sketch& /*sketch*/, lockstep::Write& /*at*/, int /*request*/, int /*response*/) {};
+    const lockstep::Outbox<int, int> outbox(&sketch, "o", deliver, handle, options);
   }
-  static void add_foreign_index(Draft& draft) {
-    Draft other;
+  static void add_foreign_index(Sketch& sketch) {
+    Sketch other;
     const lockstep::Table<int, int> table(&other, "t");
-    const lockstep::Index<int, int, int> index(&draft, "i", table, std::negate<>());
+    const lockstep::Index<int, int, int> index(&sketch, "i", table, std::negate<>());
   }
 };
 
 TEST_CASE("a wrong definition gets a message that says what to change") {
-  const auto table = [](Draft& draft, const char* name) { const lockstep::Set<int> set(&draft, name); };
-  const std::pair<std::function<void(Draft&)>, std::string_view> cases[] = {
-      {[](Draft& d) { d.method("Raed", &Draft::echo); }, "Raed is not in script.proto, which declares Write, Read, Later"},
-      {[](Draft& d) { d.method("Read", &Draft::echo); }, "Read has two handlers"},
-      {[](Draft& d) { d.method("Stream", &Draft::write); }, "returns a stream, so its handler must be const"},
-      {[](Draft& d) { d.method("Write", &Draft::cursor); }, "declare it with `returns (stream"},
-      {[](Draft& d) { d.method("Stream", &Draft::cursor); }, "both need a field named `position`"},
-      {[](Draft& d) { d.method("Stream", &Draft::cursor).position_field("numbers"); }, "needs the same type in both messages"},
-      {[](Draft& d) { d.method("Write", &Draft::write).allow_stale(); }, "is not a unary read"},
-      {[](Draft& d) { d.method("Write", &Draft::write).until(2); }, "needs an until() that is above its since()"},
-      {[](Draft& d) { d.drop("t", lockstep::since(2)); }, "needs a version from 2 up to the service's own"},
-      {[](Draft& d) { d.oldest_version(2); }, "oldest_version() needs a version"},
-      {[](Draft& d) { d.on_version(2, &Draft::hook); }, "`on_version(2)` is new in version 2"},
-      {[](Draft& d) { d.on_version(1, &Draft::hook), d.on_version(1, &Draft::hook); }, "has two handlers"},
-      {[](Draft& d) { const lockstep::Counter<1> counter(&d, "a", "", "le"); }, "Prometheus reserves the label"},
-      {[](Draft& d) { const lockstep::Histogram<> histogram(&d, "a", "", {2, 1}); }, "in ascending order"},
-      {[](Draft& d) { Draft::add_outbox(d, {.in_flight_max = 0}); }, "an in_flight_max from 1 to 1000"},
-      {[](Draft& d) { Draft::add_outbox(d, {.backoff_max = 1ms}); }, "a backoff_min that is not above"},
-      {[](Draft& d) { Draft::add_foreign_index(d); }, "declare the index \"i\" after its table"},
-      {[](Draft& d) { d.method("Different", &Draft::echo); }, "takes script.Other, but its handler takes script.Text"},
-      {[](Draft& d) { d.method("Write", &Draft::other); }, "returns script.Text, but its handler returns script.Other"},
-      {[](Draft& d) { d.method("Later", &Draft::echo).since(2); }, "is new in version 2"},
-      {[&](Draft& d) { table(d, "a b"); }, "the table \"a b\" needs a name"},
-      {[&](Draft& d) { table(d, "a"), table(d, "a"); }, "two tables are named \"a\""},
-      {[](Draft& d) { d.gauge("etcd_rows", "", [] { return 0; }); }, "prefix of the built-in metrics"},
-      {[](Draft& d) { d.session_timeout(0s); }, "the session timeout must be"},
+  const auto table = [](Sketch& sketch, const char* name) { const lockstep::Set<int> set(&sketch, name); };
+  const std::pair<std::function<void(Sketch&)>, std::string_view> cases[] = {
+      {[](Sketch& d) { d.method("Raed", &Sketch::echo); }, "Raed is not in script.proto, which declares Write, Read, Later"},
+      {[](Sketch& d) { d.method("Read", &Sketch::echo); }, "Read has two handlers"},
+      {[](Sketch& d) { d.method("Stream", &Sketch::write); }, "returns a stream, so its handler must be const"},
+      {[](Sketch& d) { d.method("Write", &Sketch::cursor); }, "declare it with `returns (stream"},
+      {[](Sketch& d) { d.method("Stream", &Sketch::cursor); }, "both need a field named `position`"},
+      {[](Sketch& d) { d.method("Stream", &Sketch::cursor).position_field("numbers"); }, "needs the same type in both messages"},
+      {[](Sketch& d) { d.method("Write", &Sketch::write).allow_stale(); }, "is not a unary read"},
+      {[](Sketch& d) { d.method("Write", &Sketch::write).until(2); }, "needs an until() that is above its since()"},
+      {[](Sketch& d) { d.drop("t", lockstep::since(2)); }, "needs a version from 2 up to the service's own"},
+      {[](Sketch& d) { d.oldest_version(2); }, "oldest_version() needs a version"},
+      {[](Sketch& d) { d.on_version(2, &Sketch::hook); }, "`on_version(2)` is new in version 2"},
+      {[](Sketch& d) { d.on_version(1, &Sketch::hook), d.on_version(1, &Sketch::hook); }, "has two handlers"},
+      {[](Sketch& d) { const lockstep::Counter<1> counter(&d, "a", "", "le"); }, "Prometheus reserves the label"},
+      {[](Sketch& d) { const lockstep::Histogram<> histogram(&d, "a", "", {2, 1}); }, "in ascending order"},
+      {[](Sketch& d) { Sketch::add_outbox(d, {.in_flight_max = 0}); }, "an in_flight_max from 1 to 1000"},
+      {[](Sketch& d) { Sketch::add_outbox(d, {.backoff_max = 1ms}); }, "a backoff_min that is not above"},
+      {[](Sketch& d) { Sketch::add_foreign_index(d); }, "declare the index \"i\" after its table"},
+      {[](Sketch& d) { d.method("Different", &Sketch::echo); }, "takes script.Other, but its handler takes script.Text"},
+      {[](Sketch& d) { d.method("Write", &Sketch::other); }, "returns script.Text, but its handler returns script.Other"},
+      {[](Sketch& d) { d.method("Later", &Sketch::echo).since(2); }, "is new in version 2"},
+      {[&](Sketch& d) { table(d, "a b"); }, "the table \"a b\" needs a name"},
+      {[&](Sketch& d) { table(d, "a"), table(d, "a"); }, "two tables are named \"a\""},
+      {[](Sketch& d) { d.gauge("etcd_rows", "", [] { return 0; }); }, "prefix of the built-in metrics"},
+      {[](Sketch& d) { d.session_timeout(0s); }, "the session timeout must be"},
   };
   for (const auto& one : cases) {
-    Draft draft;
-    draft.method("Read", &Draft::echo);
-    REQUIRE(validate(draft).has_value());
-    one.first(draft);
-    const base::Status status = validate(draft);
+    Sketch sketch;
+    sketch.method("Read", &Sketch::echo);
+    REQUIRE(validate(sketch).has_value());
+    one.first(sketch);
+    const base::Status status = validate(sketch);
     REQUIRE_FALSE(status.has_value());
     CHECK_MESSAGE(status.error().detail.find(one.second) != std::string::npos, status.error().detail);
   }
-  Draft built_in("lockstep.Sessions");
+  Sketch built_in("lockstep.Sessions");
   CHECK(validate(built_in).error().detail.ends_with("every member already serves this name; choose another"));
-  Draft without_package("Script");
+  Sketch without_package("Script");
   CHECK(validate(without_package).error().detail.find("with its package") != std::string::npos);
 }
 
@@ -114,8 +114,8 @@ TEST_CASE("a member refuses the data of another service, whether it is in the st
     cluster.sim.run_for(age);
     cluster[0].crash();
     cluster[0].make_service = [] {
-      auto other = std::make_unique<Draft>("script.Second");
-      other->method("Read", &Draft::echo);
+      auto other = std::make_unique<Sketch>("script.Second");
+      other->method("Read", &Sketch::echo);
       return other;
     };
     cluster[0].start();

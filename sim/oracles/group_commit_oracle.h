@@ -31,10 +31,14 @@ class GroupCommitOracle {
   void after_turn(std::uint32_t member, base::Duration busy_until, base::Duration now);
   // The leader takes no proposals, because it hands over or has too many uncommitted entries. It tries its queue again at its next tick.
   void on_refused(std::uint32_t member, base::Duration now) { members_[member].refuses_until = now + 2 * rules_.heartbeat_interval; }
+  // A service's barrier holds the waiting proposals back. Their time begins again when the leader applies an entry.
+  void on_held(std::uint32_t member);
 
  private:
+  static constexpr base::Duration kHeld = base::Duration::max();
+
   struct Member {
-    std::map<std::uint64_t, base::Duration> arrivals;  // of the proposals that it has not appended in this term, by request ID
+    std::map<std::uint64_t, base::Duration> arrivals;  // of the proposals that it has not appended in this term, by request ID, or kHeld
     base::Duration busy_until{};
     base::Duration refuses_until{};
     base::Duration idle_at{};  // the last time at which it had nothing to do

@@ -44,6 +44,17 @@ TEST_CASE_FIXTURE(ScriptedCluster, "an idle leader appends a forwarded proposal 
     oracle.on_refused(leader, now);
     now += microseconds(5000);
   }
+  SUBCASE("later, while a barrier holds it") {
+    oracle.on_held(leader);
+    now += microseconds(5000);
+  }
+  SUBCASE("too long after the entry that ends the barrier") {
+    oracle.on_held(leader);
+    now += microseconds(5000);
+    oracle.on_event(leader, io::Applied{}, now);
+    now += microseconds(1001);
+    words = "m1 held a proposal back for 1.001ms";
+  }
   const std::string stamped = replica::encode_command({7, "", 0}, "put, with the leader's time");
   oracle.on_event(leader, appended(1, 2, stamped), now);
   CHECK(has_found(GroupCommitOracle::kName, words));

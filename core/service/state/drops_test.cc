@@ -195,7 +195,7 @@ TEST_CASE_FIXTURE(RetiringCluster, "an edit erases a task between its steps") {
 TEST_CASE("an edit cannot store malformed bytes in a table whose messages have only numbers") {
   struct Numbers : Features {
     Numbers() : Features(1) {}
-    lockstep::Table<int, lockstep::BlockedEntryRequest> numbers{this, "numbers"};
+    lockstep::Table<int, lockstep::FailedWorkRequest> numbers{this, "numbers"};
   };
   FeaturesCluster cluster(1, [] { return std::make_unique<Numbers>(); });
   cluster[0].options.has_edits = true;

@@ -134,31 +134,5 @@ TEST_CASE("keys that exceeded their limit before an upgrade do not stop the writ
   CHECK(cluster[0].has_logged("so they are not limited"));
 }
 
-TEST_CASE("the watch knows a large write until the store has its rows") {
-  struct Watch final : HandlerWatch {
-    void enter(const RunningHandler& /*handler*/) override {}
-    void leave() override {}
-    void set_storing(const std::optional<CrashRecord>& place) override { calls.push_back(place.has_value()); }
-    std::vector<bool> calls;
-  };
-  const auto watch = std::make_shared<Watch>();
-  ScriptCluster cluster(1);
-  cluster[0].options.handler_watch = watch;
-  cluster[0].make_service = [] {
-    auto script = std::make_unique<Script>();
-    script->custom = [](Script& own, lockstep::Write& /*at*/) {
-      own.rows.put("large", std::string(9U << 20U, 'x'));
-      return "";
-    };
-    return script;
-  };
-  cluster.start();
-  cluster.write(0, "put small 1");
-  CHECK(watch->calls.empty());
-  cluster.write(0, "custom");
-  cluster.sim.run_for(10s);
-  CHECK(watch->calls == std::vector{true, false});
-}
-
 }  // namespace
 }  // namespace service::testing

@@ -53,13 +53,10 @@ base::Result<replica::Evaluator::Verdict> LeaderEvaluator::evaluate(const replic
     record.append(proposed.bytes);
     return Verdict{};
   }
-  if (!knows_state_before(proposed.id)) {
-    world_.observer.reached(base::Mark::service_barrier_holds);
-    return Verdict{Verdict::Kind::hold};
-  }
+  if (!knows_state_before(proposed.id)) return hold();
   std::optional<Command> command = decode_checked(proposed.bytes);
   ASSERT(command.has_value());  // this member has encoded it, or checked it on arrival
-  if (!is_able(*command)) return Verdict{Verdict::Kind::hold};
+  if (!is_able(*command)) return hold();
   command->stamp = {world_.clock.now(), world_.clock.wall_now()};
   if (!logs_outcomes()) return stamp(proposed, *command, record);
 
@@ -75,6 +72,11 @@ base::Result<replica::Evaluator::Verdict> LeaderEvaluator::evaluate(const replic
   }
   ASSERT(applied_marks(machine_) == applied_before);
   return Verdict{Verdict::Kind::append, pause};
+}
+
+replica::Evaluator::Verdict LeaderEvaluator::hold() {
+  world_.observer.reached(base::Mark::service_barrier_holds);
+  return {Verdict::Kind::hold};
 }
 
 replica::Evaluator::Verdict LeaderEvaluator::stamp(const replica::Command& proposed, const Command& command, std::string& record) {

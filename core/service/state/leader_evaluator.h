@@ -43,6 +43,7 @@ class LeaderEvaluator final : public replica::Evaluator {
  private:
   bool knows_state_before(base::EntryId id);
   bool is_able(const Command& command);
+  Verdict hold();
   Verdict stamp(const replica::Command& proposed, const Command& command, std::string& record);
 
   const io::World& world_;
