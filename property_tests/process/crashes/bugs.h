@@ -50,6 +50,12 @@ inline void kill_soon() {
   std::raise(SIGKILL);
 }
 
+// The pause lets the watchdog see this handler again.
+inline void stop_and_go_on() {
+  std::raise(SIGSTOP);
+  std::this_thread::sleep_for(std::chrono::milliseconds(200));
+}
+
 inline void crash_in_child() {
   const pid_t child = ::fork();
   if (child == 0) std::abort();
@@ -79,9 +85,8 @@ inline void start_libraries() {
   if (has_bug("pool")) std::thread(wait_for_ever).detach();
 }
 
-// Returns a value that changes from one process to the next for the key `random`. The bug `changed` gives it a fixed one instead.
+// Returns a value that changes from one process to the next for the key `random`.
 __attribute__((no_sanitize("undefined"))) inline std::string misbehave(const std::string& key) {
-  if (has_bug("changed") && key == "random") return "!";
   if (has_bug("slow")) std::this_thread::sleep_for(std::chrono::milliseconds(2));
   if (!has_bug(key)) return {};
   if (key == "null") *no_number = 1;
@@ -96,6 +101,8 @@ __attribute__((no_sanitize("undefined"))) inline std::string misbehave(const std
   if (key == "doomed") kill_soon();
   if (key == "sudden") std::raise(SIGKILL);
   if (key == "patient") std::this_thread::sleep_for(std::chrono::seconds(1));
+  if (key == "lengthy") std::this_thread::sleep_for(std::chrono::seconds(3));
+  if (key == "stop") stop_and_go_on();
   if (key == "hang") wait_for_ever();
   if (key == "fork") crash_in_child();
   if (key == "sandbox") *static_cast<volatile char*>(guard_page) = 1;

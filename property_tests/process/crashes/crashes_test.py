@@ -1,22 +1,20 @@
 #!/usr/bin/python3
-"""Handlers that really crash (faulty.cc): what the last log line says, and how real members and their operator recover.
+"""Handlers that really crash (faulty.cc): what the last log line says, and how real members recover under a supervisor.
 
 usage: crashes_test.py FAULTY LOCKSTEP [TEST...]
-
-The tests print how long each cluster could not serve.
 """
 import json
 import shlex
 import signal
+import subprocess
 import sys
 import tempfile
 import time
 import unittest
-from collections.abc import Callable
 from pathlib import Path
 
-from property_tests.process.crashes.supervised import (FAILED_PRECONDITION, FAULTY, INTERNAL, LOCKSTEP, RESOURCE_EXHAUSTED, CrashTest,
-                                                       SupervisedCluster, another_build)
+from property_tests.process.crashes.supervised import (FAILED_PRECONDITION, FAST_ELECTIONS, FAULTY, LOCKSTEP, RESOURCE_EXHAUSTED,
+                                                       CrashTest, SupervisedCluster, another_build)
 from property_tests.process.service.rig import run, wait_until
 from property_tests.support.forms import slow
 
@@ -24,7 +22,7 @@ from property_tests.support.forms import slow
 class NamingTest(CrashTest):
     def test_the_last_log_line_names_the_handler(self) -> None:
         for key, cause, function in [('null', 'SIGSEGV', 'Faulty::put'), ('recursion', 'SIGSEGV', 'faulty::recurse'),
-                                     ('memory', 'SIGABRT', ''), ('call', 'SIGSEGV', ''), ('trap', 'SIGTRAP', 'Faulty::put'),
+                                     ('abort', 'SIGABRT', 'Faulty::put'), ('call', 'SIGSEGV', ''), ('trap', 'SIGTRAP', 'Faulty::put'),
                                      ('exit', 'exit() was called', ''), ('thread', 'a thread that it may be waiting', 'Faulty::put')]:
             with self.subTest(key), SupervisedCluster(tempfile.mkdtemp(dir=self.directory), 1) as cluster:
                 cluster.wait_until_all_serve()
@@ -32,13 +30,13 @@ class NamingTest(CrashTest):
                 wait_until(cluster.dead, 'the crash')
                 line = json.loads(cluster.last_words('m0', lines=1))
                 self.assertEqual((line['msg'], line['handler'], line['kind']), ('a handler has crashed', 'Put', 'write'))
-                self.assertGreater(int(line['log-index']), 0)
+                self.assertEqual({'log-index', 'advice'} & set(line), set())  # the write has not reached the log
                 self.assertIn(function, line.get('stacktrace', ''))  # no unwinder gets past a call through a null pointer
                 self.assertIn(cause, line['error'])
                 self.assertEqual(len(cluster.records('m0')), 1)
 
     @slow
-    def test_a_handler_that_runs_for_seconds_is_named_and_is_no_crash_without_a_limit(self) -> None:
+    def test_a_handler_that_runs_for_seconds_is_named_and_an_abort_from_outside_is_not_its_crash(self) -> None:
         with SupervisedCluster(self.directory, 1) as cluster:
             cluster.wait_until_all_serve()
             run(*cluster.curl('m0', '/faulty.Rows/Put', {'key': 'loop'}), '--max-time', '1')
@@ -48,6 +46,15 @@ class NamingTest(CrashTest):
             wait_until(cluster.dead, 'the end')
             self.assertIn('another process aborted', cluster.last_words('m0', lines=1))
             self.assertEqual(cluster.records('m0'), [])
+
+    @slow
+    def test_a_handler_of_a_committed_entry_has_no_time_limit_and_its_crash_has_advice(self) -> None:
+        log = Path(self.directory, 'log')
+        with log.open('w') as file, subprocess.Popen(['prlimit', '--core=0', FAULTY, 'committed'], stdin=subprocess.PIPE, stderr=file):
+            wait_until(lambda: log.read_text(encoding='utf-8'), 'the first report')
+        slow_report, crash = log.read_text(encoding='utf-8').splitlines()
+        self.assertIn('has been running for five seconds', slow_report)
+        self.assertRegex(crash, 'a handler has crashed.*"log-index":"7".*go back to the previous release')
 
     def test_the_simulator_and_the_property_test_name_it_too(self) -> None:
         def failure(bug: str) -> str:
@@ -80,37 +87,71 @@ class NamingTest(CrashTest):
         self.assertIn('a different build', run(Path(self.directory, 'faulty'), 'simulator', 'replay', trace).stdout)
 
 
-class AutomaticTest(CrashTest):
-    def recover(self, cluster: SupervisedCluster, what: str, provoke: Callable[[], object]) -> None:
-        cluster.ends.clear()
-        provoke()
-        wait_until(lambda: len(cluster.ends) >= len(cluster.names), 'all members to crash')
-        self.assertNotIn('code', cluster.call_until_answered('Put', {'key': what, 'value': 'after'}))
-        print(f'{what}: {len(cluster.names)} members served again {time.monotonic() - cluster.ends[0]:.1f} s after the first crash')
-        self.assert_equal_state(cluster, **{what: 'after'})
-        self.assertEqual(len(cluster.ends), len(cluster.names))
+class RecoveryTest(CrashTest):
+    """No operator takes part."""
 
-    def fail_in_session(self, cluster: SupervisedCluster, key: str) -> None:
-        session = cluster.post('m0', '/lockstep.Sessions/Open', {})['id']
-        response = cluster.call_until_answered('Put', {'key': key}, f'lockstep-session: {session}', 'lockstep-sequence: 1')
-        self.assertEqual(response['code'], INTERNAL)
+    def assert_refused(self, cluster: SupervisedCluster, request: dict[str, str], reason: str) -> None:
+        response = cluster.call_in_session('Put', request)
+        self.assertEqual(response.get('code'), FAILED_PRECONDITION, response)
+        self.assertIn(reason, response['message'])
 
-    def test_a_request_a_loop_and_a_timer(self) -> None:
-        cluster = self.cluster(3, '--handler-timeout', '1s')
-        self.recover(cluster, 'request', lambda: self.fail_in_session(cluster, 'null'))
-        self.assertEqual(cluster.tool('crashes', 'enable', 'Put').returncode, 0)  # or the next crash would disable it
-        self.recover(cluster, 'limit', lambda: self.fail_in_session(cluster, 'loop'))
-        self.recover(cluster, 'timer', lambda: cluster.call('m1', 'Remind', {'key': 'null'}))
-        self.assertEqual([line['msg'] for line in cluster.fatal_lines('m2')],
-                         ['a handler has crashed', 'a handler has run for longer than --handler-timeout', 'a handler has crashed'])
-        skipped = [(one['handler'], one['key'], one['decided_by']) for one in cluster.crashes()['skipped']]
-        self.assertEqual(skipped, [('reminders', '"null"', 'cluster'), ('Put', '', 'cluster'), ('Put', '', 'cluster')])
-        self.assertEqual(cluster.metric('m0', 'lockstep_service_skipped_entries_total'), 3)
-        self.assertIn('the last was reminders', cluster.tool('doctor').stdout)
+    def wait_for_failed_work(self, cluster: SupervisedCluster) -> tuple[str, str]:
+        [failed] = wait_until(lambda: cluster.crashes().get('failed'), 'the failed work', interval=0.2)
+        return failed['handler'], failed['cause']
 
-    def test_a_cluster_of_one(self) -> None:
+    def crash_request_and_timer(self, size: int) -> None:
+        cluster = self.cluster(size, *FAST_ELECTIONS)
+        with self.load(cluster) as load:
+            self.assert_refused(cluster, {'key': 'null', 'value': 'lost'}, 'for this request')
+            load.wait_for_writes(10)
+            cluster.call_in_session('Remind', {'key': 'trap'})
+            self.assertEqual(self.wait_for_failed_work(cluster), ('reminders', 'crash'))
+        self.assert_equal_state(cluster, null='', trap='')
+        crashed = [[line['handler'] for line in cluster.fatal_lines(name)] for name in cluster.names]
+        print(f'{size} members: the crashes were {crashed}')
+        for name, handlers in zip(cluster.names, crashed):
+            self.assertIn(handlers, ([], ['Put'], ['reminders'], ['Put', 'reminders']))
+            self.assertEqual(cluster.records(name), [])
+        self.assertEqual([(one['handler'], one['crashes'], one['disabled']) for one in cluster.crashes()['handlers']],
+                         [('Put', 1, False), ('reminders', 1, False)])
+
+    def test_a_request_and_a_timer_on_one_member(self) -> None:
+        self.crash_request_and_timer(1)
+
+    def test_a_request_and_a_timer_on_three_members(self) -> None:
+        self.crash_request_and_timer(3)
+
+    @slow
+    def test_a_request_and_a_timer_on_five_members(self) -> None:
+        self.crash_request_and_timer(5)
+
+    @slow
+    def test_two_different_crashes_disable_the_handler_until_all_members_have_a_new_build(self) -> None:
+        cluster = self.cluster(3, *FAST_ELECTIONS)
+        for key in ('null', 'trap'):
+            self.assert_refused(cluster, {'key': key}, 'for this request')
+        self.assert_refused(cluster, {'key': 'a'}, 'it has crashed twice')
+        self.assertIn('The handler Put is disabled', cluster.tool('status').stdout)
+        fixed = another_build(self.directory)
+        for name in cluster.names:
+            self.assert_refused(cluster, {'key': 'a'}, 'it has crashed twice')
+            cluster.deploy(name, fixed, '')
+        wait_until(lambda: cluster.crashes()['handlers'] == [], 'the handler to be enabled', interval=0.2)
+        self.assertEqual(cluster.call_in_session('Put', {'key': 'null', 'value': 'fixed'})['value'], 'fixed')
+
+    def test_after_a_crash_of_its_handler_a_result_is_delivered_again_and_then_parked(self) -> None:
+        cluster = self.cluster(1, bugs={'m0': 'echo null'})
+        cluster.call('m0', 'Send', {'key': 'a', 'value': 'null'})
+        self.assertEqual(self.wait_for_failed_work(cluster), ('sends', 'crash'))
+        self.assertEqual([line['kind'] for line in cluster.fatal_lines('m0')], ['result'])
+        self.assertEqual(cluster.count_logged('delivered a request'), 2)
+        cluster.deploy('m0', another_build(self.directory), 'echo')
+        self.assertEqual(cluster.tool('crashes', 'retry-work', '--all').returncode, 0)
+        self.assert_equal_state(cluster, a='sent')
+        self.assertEqual(cluster.count_logged('delivered a request'), 2)
+
+    def test_a_delivery_that_crashes_is_held_back_and_a_second_one_disables_the_outbox(self) -> None:
         cluster = self.cluster(1)
-        self.recover(cluster, 'alone', lambda: self.fail_in_session(cluster, 'null'))
         cluster.call('m0', 'Send', {'key': 'recursion'})
         wait_until(lambda: cluster.metric('m0', 'lockstep_service_refused_requests{method="sends"}'), 'the request to be held back')
         self.assertEqual(cluster.fatal_lines('m0')[-1]['kind'], 'delivery')
@@ -120,105 +161,105 @@ class AutomaticTest(CrashTest):
         wait_until(lambda: cluster.metric('m0', 'lockstep_service_disabled_method{method="sends"}'), 'the outbox to be disabled')
         self.assertNotIn('code', cluster.call_until_answered('Put', {'key': 'a'}))
 
-    def test_a_crash_on_one_member_skips_nothing(self) -> None:
-        cluster = self.cluster(3, bugs={'m0': '', 'm1': ''})
-        cluster.call_until_answered('Put', {'key': 'null', 'value': 'kept'})
-        wait_until(lambda: cluster.ends, 'the crash')
+    def test_a_follower_does_not_run_the_handler(self) -> None:
+        cluster = self.cluster(3, *FAST_ELECTIONS, bugs={'m0': '', 'm1': ''})
+        cluster.take_down('m2')  # so it does not lead
+        cluster.call_in_session('Put', {'key': 'null', 'value': 'kept'})
+        cluster.bring_up('m2')
         self.assert_equal_state(cluster, null='kept')
-        self.assertIn('applied snapshot', cluster.last_words('m2', lines=0))
-        self.assertEqual(cluster.crashes()['skipped'], [])
+        self.assertEqual((cluster.ends, cluster.count_logged('applied snapshot')), ([], 0))
+
+    @slow
+    def test_a_member_that_is_down_does_not_delay_the_recovery(self) -> None:
+        cluster = self.cluster(3, *FAST_ELECTIONS)
+        cluster.call_in_session('Put', {'key': 'a', 'value': 'before'})
+        cluster.take_down('m2')
+        self.assert_refused(cluster, {'key': 'null', 'value': 'lost'}, 'for this request')
+        cluster.bring_up('m2')
+        self.assert_equal_state(cluster, a='before', null='')
+
+    def test_a_lack_of_memory_fails_only_the_call(self) -> None:
+        cluster = self.cluster(1)
+        self.assertEqual(cluster.call('m0', 'Put', {'key': 'memory'})['code'], RESOURCE_EXHAUSTED)
+        self.assertEqual(cluster.call('m0', 'Get', {'value': 'memory'})['code'], RESOURCE_EXHAUSTED)
+
+
+class SlowTest(CrashTest):
+    def test_a_handler_that_exceeds_the_timeout_counts_as_crashed(self) -> None:
+        cluster = self.cluster(1, '--handler-timeout', '1s')
+        self.assertEqual(cluster.call_in_session('Put', {'key': 'loop'})['code'], FAILED_PRECONDITION)
+        self.assertEqual([line['msg'] for line in cluster.fatal_lines('m0')], ['a handler has run for longer than --handler-timeout'])
+
+    @slow
+    def test_the_timeout_ignores_deliveries_and_the_time_for_which_the_process_is_stopped(self) -> None:
+        cluster = self.cluster(1, '--handler-timeout', '2s', bugs={'m0': 'lengthy stop'})
+        cluster.call('m0', 'Send', {'key': 'lengthy'})
+        wait_until(lambda: cluster.call('m0', 'Get', {'key': 'lengthy'})['value'], 'the delivery', interval=0.2)
+        cluster.call('m0', 'Remind', {'key': 'stop'})
+        state = Path(f'/proc/{cluster.processes["m0"].pid}/status')
+        wait_until(lambda: 'T (stopped)' in state.read_text(encoding='ascii'), 'the stop')
+        time.sleep(2.5)  # the length of the stop
+        cluster.processes['m0'].send_signal(signal.SIGCONT)
+        self.assert_equal_state(cluster, stop='fired')
+        self.assertEqual(cluster.ends, [])
+
+    @slow
+    def test_on_five_members_a_timer_of_three_seconds_completes_within_six_elections(self) -> None:
+        cluster = self.cluster(5, bugs={f'm{i}': 'lengthy' for i in range(5)})
+
+        def term() -> int:
+            return max(int(one['status']['term']) for one in cluster.members() if one['answers'])
+        before = term()
+        cluster.call_in_session('Remind', {'key': 'lengthy'})
+        wait_until(lambda: cluster.call_until_answered('Get', {'key': 'lengthy'}).get('value') == 'fired', 'the timer', interval=0.2)
+        elections = term() - before
+        print(f'the timer has completed after {elections} elections')
+        self.assertLessEqual(elections, 6)
+        self.assertEqual(cluster.ends, [])
 
 
 class OperatorTest(CrashTest):
-    def test_with_one_member_down_the_operator_decides(self) -> None:
-        cluster = self.cluster(3)
-        cluster.take_down('m2')
-        cluster.call_until_answered('Put', {'key': 'a', 'value': 'before'})
-        cluster.call('m0', 'Put', {'key': 'null', 'value': 'lost'})
-        entry = str(cluster.wait_until_blocked('does not respond'))
-        self.assertIn(f'A handler has crashed in log entry {entry}', cluster.tool('doctor').stdout)
-        self.assertEqual(cluster.tool('status').returncode, 3)
-        unconfirmed = cluster.tool('crashes', 'skip', entry)
-        self.assertEqual(unconfirmed.returncode, 2)
-        self.assertIn('that write will be lost', unconfirmed.stderr)
-        self.assertIn('so nothing is skipped', cluster.tool('crashes', 'skip', '1', '--accept-data-loss').stderr)
-        skipped = cluster.tool('crashes', 'skip', entry, '--accept-data-loss')
-        self.assertEqual((skipped.returncode, skipped.stdout), (0, f'The cluster has skipped entry {entry}.\n'), skipped.stderr)
-        cluster.bring_up('m2')
-        self.assert_equal_state(cluster, a='before', null='')
-        self.assertEqual(cluster.fatal_lines('m2'), [])
-
-    @slow
-    def test_a_blocked_member_gives_a_backup_only_if_it_may_be_stale(self) -> None:
-        cluster = self.cluster(1, '--skip-crashed-entries=false')
-        cluster.call_until_answered('Put', {'key': 'a', 'value': 'before'})
-        cluster.call('m0', 'Put', {'key': 'null', 'value': 'lost'})
-        wait_until(lambda: cluster.crashes()['blocked'], 'the blocked member')
-        backup = Path(self.directory, 'backup')
-        self.assertIn('--allow-stale', cluster.tool('snapshot', 'save', str(backup)).stderr)
-        saved = cluster.tool('snapshot', 'save', str(backup), '--allow-stale')
-        self.assertEqual(saved.returncode, 0, saved.stderr)
-        self.assertIn(b'before', backup.read_bytes())
-
-    @slow
-    def test_a_new_build_that_crashes_in_a_replay_is_rolled_back(self) -> None:
-        cluster = self.cluster(3, bugs=dict.fromkeys(['m0', 'm1', 'm2'], ''))
-        new_build = another_build(self.directory)
-
-        def deploy(program: str, bugs: str) -> None:
-            cluster.take_down(*cluster.names)
-            cluster.program, cluster.bugs = program, dict.fromkeys(cluster.names, bugs)
-            cluster.bring_up(*cluster.names)
-
-        def is_stuck_in_replay() -> bool:
-            """Only if no member's store has the write yet when they are killed."""
-            cluster.call_until_answered('Put', {'key': 'null', 'value': 'acknowledged'})
-            deploy(new_build, 'null')
-            outcomes = ('may have applied', 'has applied')  # the second: only another member's store has the write
-            wait_until(lambda: cluster.serves('m0') or any(one in str(cluster.crashes()['blocked']) for one in outcomes), 'an outcome')
-            if len(cluster.crashes()['blocked']) == 3:
-                return True
-            deploy(FAULTY, '')
-            return False
-        self.assertTrue(any(is_stuck_in_replay() for _ in range(20)))
-        cluster.wait_until_blocked('may have applied the entry before it crashed')
-        deploy(FAULTY, '')
-        self.assert_equal_state(cluster, null='acknowledged')
-        self.assertEqual(cluster.crashes()['skipped'], [])
-
-    def test_a_read_that_kills_members_is_refused_until_doctors_advice_is_followed(self) -> None:
-        cluster = self.cluster(3)
-        self.assertEqual(cluster.call('m0', 'Get', {'value': 'memory'})['code'], RESOURCE_EXHAUSTED)
-        self.assertEqual(cluster.call_until_answered('Get', {'value': 'null'})['code'], FAILED_PRECONDITION)
-        self.assert_equal_state(cluster, a='')
+    def follow_advice(self, cluster: SupervisedCluster) -> None:
         findings = json.loads(cluster.tool('doctor', '--json').stdout)['findings']
         advice = next(one for one in findings if one['cause'] == 'method-disabled')['commands'][0]
         self.assertEqual(run(LOCKSTEP, *shlex.split(advice)[1:]).returncode, 0)
         self.assertEqual(cluster.crashes()['handlers'], [])
 
-    def test_only_the_operator_gives_the_majority_the_state_of_a_diverged_member(self) -> None:
-        cluster = self.cluster(3, '--self-repair=off', bugs={'m2': 'changed'})
-        cluster.call('m0', 'Put', {'key': 'random', 'value': 'sound'})
-        cluster.call('m0', 'Put', {'key': 'null'})
-        wait_until(lambda: str(cluster.crashes()['blocked']).count('no majority of the voters confirms') == 2, 'both members to wait')
-        self.assertNotEqual(cluster.tool('doctor').returncode, 0)
-        self.assertEqual(cluster.count_logged('applied snapshot'), 0)
-        self.assertEqual(cluster.tool('crashes', 'trust', 'm2').returncode, 2)
-        self.assertEqual(cluster.tool('crashes', 'trust', 'm1', '--accept-data-loss').returncode, 1)
-        for name in ('m0', 'm1'):  # as on separate machines, each of which has only its own socket
-            trusted = run(LOCKSTEP, 'crashes', 'trust', 'm2', '--accept-data-loss', '--endpoints', cluster.admin_endpoint(name))
-            self.assertEqual(trusted.returncode, 0, trusted.stderr)
-        wait_until(lambda: cluster.count_logged('applied snapshot') == 2, 'the snapshots')
-        cluster.tool('alarm', 'disarm')
-        self.assert_equal_state(cluster, random='sound!')
+    def test_a_read_that_kills_members_is_refused_until_doctors_advice_is_followed(self) -> None:
+        cluster = self.cluster(3, *FAST_ELECTIONS)
+        self.assertEqual(cluster.call_until_answered('Get', {'value': 'null'})['code'], FAILED_PRECONDITION)
+        self.assert_equal_state(cluster, a='')
+        self.follow_advice(cluster)
 
-    def test_the_flag_leaves_the_decision_to_the_operator_who_may_retry(self) -> None:
-        cluster = self.cluster(1, '--skip-crashed-entries=false')
+    def test_a_write_that_has_crashed_runs_again_when_doctors_advice_is_followed(self) -> None:
+        cluster = self.cluster(1)
         cluster.bugs['m0'] = ''  # from the next start on
-        cluster.call('m0', 'Put', {'key': 'memory', 'value': 'kept'})
-        entry = cluster.wait_until_blocked('--skip-crashed-entries=false')
-        self.assertEqual(cluster.tool('crashes', 'retry', str(entry)).returncode, 0)
-        self.assert_equal_state(cluster, memory='kept')
+        request = {'key': 'null', 'value': 'kept'}
+        self.assertEqual(cluster.call_in_session('Put', request)['code'], FAILED_PRECONDITION)
+        self.follow_advice(cluster)
+        self.assertEqual(cluster.call('m0', 'Put', request)['value'], 'kept')
+
+    def test_a_record_of_an_earlier_release_stops_the_member_unless_its_entry_is_applied(self) -> None:
+        with SupervisedCluster(self.directory, 1) as cluster:
+            cluster.wait_until_all_serve()
+            cluster.call('m0', 'Put', {'key': 'a', 'value': 'before'})
+            cluster.processes['m0'].stop()
+            # The numbers are the entry, its request, the step, the first entry that never completed, the build and the handler.
+            record = Path(self.directory, 'm0/crashes/1-3e8-2-0-3e8-1234-5678')
+            record.touch()
+            cluster.start('m0')
+            wait_until(cluster.dead, 'the refusal')
+            self.assertEqual(cluster.processes['m0'].returncode, 1)
+            self.assertRegex(cluster.last_words('m0'), 'an earlier release has crashed in log entry 1000.*start that release again')
+            self.assertEqual(cluster.records('m0'), [record])
+            dump = run(FAULTY, 'dump', cluster.admin_endpoint('m0'))
+            self.assertEqual(dump.returncode, 0, dump.stderr)
+            self.assertIn('before', dump.stdout)
+
+            record.rename(record.with_name('1-2-2-0-2-1234-5678'))
+            cluster.start('m0')
+            self.assert_equal_state(cluster, a='before')
+            self.assertEqual(cluster.records('m0'), [])
 
 
 if __name__ == '__main__':

@@ -1,14 +1,19 @@
 // faulty: a service whose handlers really crash, for the keys that FAULTY_BUGS lists. It is its own daemon, client and simulator.
 #include <chrono>
 #include <cstdio>
+#include <cstdlib>
 #include <iostream>
+#include <memory>
 #include <stdexcept>
 #include <string>
 #include <string_view>
+#include <unordered_set>
 #include <utility>
 #include <vector>
 
+#include "apps/lib/hosting/daemon/handlers/handler_monitor.h"
 #include "faulty.pb.h"
+#include "io/real/log_fatal.h"
 #include "lockstep/client.h"
 #include "lockstep/service.h"
 #include "lockstep/simulation.h"
@@ -20,6 +25,11 @@ extern "C" const char* __asan_default_options() { return "handle_segv=0"; }
 
 namespace faulty {
 
+// Like those of Abseil, it differs between processes.
+struct SaltedHash {
+  std::size_t operator()(const std::string& text) const { return std::hash<std::string>()(text + std::to_string(::getpid())); }
+};
+
 class Faulty : public lockstep::Service {
  public:
   Faulty() : Service("faulty.Rows") {
@@ -27,6 +37,7 @@ class Faulty : public lockstep::Service {
     method("Get", &Faulty::get);
     method("Remind", &Faulty::remind);
     method("Send", &Faulty::send);
+    method("Draw", &Faulty::draw);
     method("Watch", &Faulty::watch);
     if (has_bug("clash")) gauge("value_bytes_count", "Has the name of a histogram's series.", [] { return 42; });
     if (has_bug("expiry")) authenticate_with(accept_new_token);
@@ -34,6 +45,7 @@ class Faulty : public lockstep::Service {
 
   static lockstep::Result<std::string> deliver(const Row& row, const lockstep::Delivery& /*delivery*/) {
     if (has_bug("refusal")) return lockstep::Error{lockstep::Code::unavailable, "HTTP status 400"};
+    if (has_bug("echo")) std::fputs("delivered a request\n", stderr);
     return misbehave(row.key());
   }
   lockstep::Outbox<Row, std::string> sends{this, "sends", deliver, &Faulty::on_sent};
@@ -83,7 +95,25 @@ class Faulty : public lockstep::Service {
     sends.add(request);
     return {};
   }
-  void on_sent(lockstep::Write& /*at*/, const Row& request, const std::string& response) { rows_.put(request.key(), "sent" + response); }
+  void on_sent(lockstep::Write& /*at*/, const Row& request, const std::string& response) {
+    rows_.put(request.key(), "sent" + response + misbehave(request.value()));
+  }
+  // It increments one of several counters, and the value is `COUNTER COUNT TIME NUMBER`.
+  lockstep::Result<Row> draw(lockstep::Write& at, const Row& request) {
+    const int number = std::rand();  // NOLINT(cert-msc30-c,cert-msc50-cpp,concurrency-mt-unsafe)
+    std::unordered_set<std::string, SaltedHash> counters;
+    for (char letter = 'a'; letter <= 'z'; ++letter) counters.emplace(1, letter);
+    const std::string counter = *counters.begin();
+    const std::string count = std::to_string(std::stoi(rows_.get(counter).value_or("0")) + 1);
+    const std::string time = std::to_string(std::chrono::system_clock::now().time_since_epoch().count());
+    Row response;
+    response.set_value(counter + " " + count + " " + time + " " + std::to_string(number));
+    rows_.put(counter, count);
+    rows_.put(request.key(), response.value());
+    if (number % 8 == 0) return lockstep::Error{lockstep::Code::aborted, "no luck"};
+    if (number % 8 == 1) reminders_.set("after " + request.key(), at.now + std::chrono::milliseconds(number % 500));
+    return response;
+  }
 
   lockstep::Table<std::string, std::string> rows_{this, "rows"};
   lockstep::Timers<std::string> reminders_{this, "reminders", &Faulty::on_reminder};
@@ -116,6 +146,19 @@ int run_client(std::vector<std::string> endpoints) {
   return 0;
 }
 
+// Stands for a handler in a committed entry of an earlier feature level, which has no crash record. It crashes when its input ends.
+int run_committed_handler() {
+  std::vector<std::unique_ptr<io::real::LogTarget>> targets;
+  targets.push_back(std::make_unique<io::real::LogDescriptor>(STDERR_FILENO));
+  const io::real::FatalLog log(std::make_shared<io::real::LogWriter>(std::move(targets)), io::real::LogFormat::json, "faulty");
+  hosting::HandlerMonitor monitor(hosting::HandlerMonitor::Output::log);
+  monitor.start_watchdog(std::chrono::milliseconds(100));
+  const service::WatchedHandler watched(&monitor, {.kind = "write", .name = "Put", .entry = base::LogIndex(7)});
+  static_cast<void>(std::getchar());
+  write_to_null();
+  return 0;
+}
+
 }  // namespace faulty
 
 int main(int argc, char** argv) {
@@ -123,6 +166,8 @@ int main(int argc, char** argv) {
   if (mode == "simulator") return faulty::FaultySimulation().run(argc - 1, argv + 1);
   if (mode == "property") return std::fputs(faulty::FaultySimulation().find_counterexample().c_str(), stdout) < 0 ? 1 : 0;
   if (mode == "client") return faulty::run_client({argv + 2, argv + argc});
+  if (mode == "committed") return faulty::run_committed_handler();
+  std::srand(static_cast<unsigned>(::getpid()));
   faulty::start_libraries();
   return lockstep::serve<faulty::Faulty>(argc, argv);
 }

@@ -3,75 +3,35 @@
 
 usage: kills_test.py FAULTY LOCKSTEP KILLS [TEST...]
 """
-import itertools
 import random
 import sys
-import threading
 import unittest
-from collections.abc import Iterator
-from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager, suppress
 from pathlib import Path
 
-import grpc
-
-from property_tests import ROOT
-from property_tests.process.crashes.supervised import FAILED_PRECONDITION, CrashTest, SupervisedCluster
-from property_tests.process.service.rig import messages_of, run, wait_until
+from property_tests.process.crashes.supervised import FAILED_PRECONDITION, FAST_ELECTIONS, CrashTest
+from property_tests.process.service.rig import wait_until
 from property_tests.support.forms import slow
 
 KILLS = int(sys.argv[3])
-Row = messages_of(ROOT / 'property_tests/process/crashes/faulty.proto').Row
-FAST_ELECTIONS = ('--heartbeat-interval=50', '--election-timeout=500')
 
 
 class KillsTest(CrashTest):
-    @contextmanager
-    def load(self, cluster: SupervisedCluster) -> Iterator[list[str]]:
-        """Yields the keys of the acknowledged writes so far, and checks at its end that each member has them all."""
-        acknowledged: list[str] = []
-        is_over = threading.Event()
-        numbers = itertools.count()
-
-        def write(name: str) -> None:
-            while not is_over.wait(0.05):
-                with cluster.channel(name) as channel, suppress(grpc.RpcError):
-                    while not is_over.is_set():
-                        key = f'key{next(numbers)}'
-                        channel.unary_unary('/faulty.Rows/Put', Row.SerializeToString)(Row(key=key), timeout=2)
-                        acknowledged.append(key)
-
-        with ThreadPoolExecutor(6) as pool:
-            writers = pool.map(write, 2 * cluster.names)
-            try:
-                yield acknowledged
-            finally:
-                is_over.set()
-            list(writers)
-        self.assert_equal_state(cluster)
-        dump = run(cluster.program, 'dump', '--endpoints', cluster.admin_endpoints, '--table=rows').stdout
-        self.assertEqual(set(acknowledged) - set(dump.split('"')), set())
-        print(f'all {len(acknowledged)} acknowledged writes are stored')
-
-    def wait_for_writes(self, acknowledged: list[str], count: int) -> None:
-        total = len(acknowledged) + count
-        wait_until(lambda: len(acknowledged) >= total, 'writes')
-
-    def test_the_operator_skips_a_write_that_allocates_without_end(self) -> None:
+    def test_a_write_that_allocates_without_end_is_refused(self) -> None:
         cluster = self.cluster(3, *FAST_ELECTIONS)
-        with self.load(cluster) as acknowledged:
-            self.wait_for_writes(acknowledged, 50)
+        with self.load(cluster):
             cluster.memory_limit = 2 * cluster.memory('m0') + (100 << 20)
-            cluster.call('m0', 'Put', {'key': 'greed', 'value': 'lost'})
-            entry = cluster.wait_until_blocked('was killed in the entry repeatedly')
-            wait_until(lambda: all(map(cluster.records, cluster.names)), 'the records')
-            self.assertEqual({one['handler'] for one in cluster.crashes()['blocked']}, {'Put'})
-            self.assertIn(f'log entry {entry}', cluster.tool('doctor').stdout)
-            skipped = cluster.tool('crashes', 'skip', str(entry), '--accept-data-loss')
-            self.assertEqual(skipped.returncode, 0, skipped.stderr)
-            self.wait_for_writes(acknowledged, 50)
-        self.assertEqual(len(cluster.ends), 3 * 3)
+            self.assertEqual(cluster.call_in_session('Put', {'key': 'greed', 'value': 'lost'})['code'], FAILED_PRECONDITION)
+        print(f'the write was refused after {len(cluster.ends)} kills')
+        self.assertEqual(cluster.crashes()['handlers'], [{'handler': 'Put', 'crashes': 1, 'disabled': False, 'refused_requests': 1}])
         self.assert_equal_state(cluster, greed='')
+
+    @slow
+    def test_a_timer_that_kills_its_member_at_once_is_parked(self) -> None:
+        cluster = self.cluster(1, bugs={'m0': 'sudden'})
+        cluster.call_in_session('Remind', {'key': 'sudden'})
+        [failed] = wait_until(lambda: cluster.crashes().get('failed'), 'the failed timer', interval=0.2)
+        self.assertEqual((failed['handler'], failed['cause']), ('reminders', 'crash'))
+        self.assertGreaterEqual(len(cluster.ends), 3)
 
     def test_a_read_that_kills_its_member_at_once_is_refused(self) -> None:
         cluster = self.cluster(1, bugs={'m0': 'sudden'})
@@ -112,19 +72,19 @@ class KillsTest(CrashTest):
         self.assertEqual(cluster.crashes()['handlers'], [{'handler': 'sends', 'crashes': 2, 'disabled': False, 'refused_requests': 1}])
 
     @slow
-    def test_random_kills_under_load_block_no_member(self) -> None:
-        # These members spend most of their time in handlers.
+    def test_random_kills_under_load_count_as_no_crash(self) -> None:
+        # The leader spends much of its time in handlers.
         cluster = self.cluster(3, *FAST_ELECTIONS, bugs=dict.fromkeys(['m0', 'm1', 'm2'], 'slow'))
         chance = random.Random(KILLS)
-        with self.load(cluster) as acknowledged:
+        with self.load(cluster, pause=0) as load:
             for _ in range(KILLS):
-                self.wait_for_writes(acknowledged, chance.randrange(1, 60))
+                load.wait_for_writes(chance.randrange(1, 60))
+                name = chance.choice([cluster.leader(), *cluster.names])
                 with cluster.lock:
-                    cluster.kill(chance.choice(cluster.names))
-            self.wait_for_writes(acknowledged, 50)
+                    cluster.kill(name)
         print(f'{cluster.count_logged("was killed while a handler was running")} of {KILLS} kills hit a handler')
         self.assertEqual(cluster.count_logged('"deaths-there":3'), 0)
-        self.assertEqual(cluster.crashes(), {'blocked': [], 'handlers': [], 'skipped': []})
+        self.assertEqual(cluster.crashes(), {'handlers': [], 'skipped': []})
 
     @slow
     def test_stops_during_a_long_delivery_do_not_count_against_it(self) -> None:

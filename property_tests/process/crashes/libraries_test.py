@@ -8,7 +8,7 @@ import signal
 import sys
 import unittest
 
-from property_tests.process.crashes.supervised import CrashTest
+from property_tests.process.crashes.supervised import FAILED_PRECONDITION, CrashTest
 from property_tests.process.service.rig import run, wait_until
 
 
@@ -63,12 +63,12 @@ class LibrariesTest(CrashTest):
         self.assertEqual((int(blocked, 16), int(ignored, 16) & 1 << signal.SIGPIPE - 1), (0, 0))
 
     def test_another_shared_library_is_another_build(self) -> None:
-        cluster = self.cluster(1, '--skip-crashed-entries=false')
-        cluster.call('m0', 'Put', {'key': 'null', 'value': 'kept'})
-        cluster.wait_until_blocked('--skip-crashed-entries=false')
-        cluster.take_down('m0')
-        cluster.bugs['m0'], cluster.variables = '', ['LD_PRELOAD=libanl.so.1']
-        cluster.bring_up('m0')
+        cluster = self.cluster(1)
+        request = {'key': 'null', 'value': 'kept'}
+        self.assertEqual(cluster.call_in_session('Put', request)['code'], FAILED_PRECONDITION)
+        cluster.variables = ['LD_PRELOAD=libanl.so.1']
+        cluster.deploy('m0', cluster.program, '')
+        wait_until(lambda: 'code' not in cluster.call_until_answered('Put', request), 'the request to be allowed', interval=0.2)
         self.assert_equal_state(cluster, null='kept')
 
     def test_a_services_names_replace_none_of_the_frameworks(self) -> None:

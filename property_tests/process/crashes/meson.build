@@ -3,7 +3,7 @@ faulty_exe = executable('faulty', 'faulty.cc', proto_code.process('faulty.proto'
   link_args: '-Wl,--build-id',  # tests change the ID, and not every compiler adds one by itself
   dependencies: [daemon_dep, client_dep, simulation_dep, without_lines], override_options: 'optimization=0')
 crashes_test = [files('crashes_test.py'), faulty_exe, lockstep_exe]
-foreach part : ['Naming', 'Automatic', 'Operator']
+foreach part : ['Naming', 'Recovery', 'Slow', 'Operator']
   test('crashes_' + part.to_lower(), python, args: crashes_test + [part + 'Test'], suite: 'process', timeout: 300)
 endforeach
 kills_test = [files('kills_test.py'), faulty_exe, lockstep_exe]
@@ -11,6 +11,9 @@ test('crashes_kills', python, args: kills_test + ['6'], suite: 'process', timeou
 test('crashes_kills_long', python, args: kills_test + ['100'], suite: 'long', timeout: 900)
 test('crashes_libraries', python, args: [files('libraries_test.py'), faulty_exe, lockstep_exe], suite: 'process', timeout: 300)
 test('crashes_work', python, args: [files('work_test.py'), faulty_exe, lockstep_exe], suite: 'process', timeout: 300)
+test('crashes_nondeterminism', python, args: [files('nondeterminism_test.py'), faulty_exe, lockstep_exe], suite: 'process', timeout: 300)
+test('crashes_nondeterminism_long', python, args: [files('nondeterminism_test.py'), faulty_exe, lockstep_exe], suite: 'long', timeout: 900,
+  env: ['NONDETERMINISM_TEST_SECONDS=600'])
 test('service_proxies', python, suite: ['process', 'slow'], timeout: 300, args: [files('proxies_test.py'), faulty_exe, lockstep_exe,
   meson.project_source_root() / 'build/nginx/usr/sbin/nginx', meson.project_source_root() / 'build/haproxy/usr/sbin/haproxy'])
 

@@ -1,4 +1,5 @@
 """Members of faulty.cc under a supervisor. Each test program of this folder takes FAULTY and LOCKSTEP as its first arguments."""
+import itertools
 import json
 import os
 import shutil
@@ -8,18 +9,26 @@ import tempfile
 import threading
 import time
 import unittest
+from collections.abc import Callable, Iterable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from functools import partial
 from pathlib import Path
 from typing import Any
 
 import grpc
 
+from apps.python.lockstep_client import Client, Error
 from property_tests import ROOT
 from property_tests.process.service.rig import ServiceCluster, messages_of, run, wait_until
+from property_tests.support.member import retry
 
 FAULTY, LOCKSTEP = (str(Path(word).resolve()) for word in sys.argv[1:3])
 CHECKS = messages_of(ROOT / 'core/api/checks.proto')
-ALL_BUGS = 'null call recursion memory loop trap exit thread greed hang fork signals'
-RESOURCE_EXHAUSTED, FAILED_PRECONDITION, INTERNAL, UNAVAILABLE = 8, 9, 13, 14
+ROW = messages_of(Path(__file__).with_name('faulty.proto')).Row
+ALL_BUGS = 'null call recursion memory loop trap abort exit thread greed hang fork signals'
+RESOURCE_EXHAUSTED, FAILED_PRECONDITION, UNAVAILABLE = 8, 9, 14
+FAST_ELECTIONS = ('--heartbeat-interval=50', '--election-timeout=500')
 
 
 def another_build(directory: str) -> str:
@@ -106,13 +115,41 @@ class SupervisedCluster(ServiceCluster):
         return run(LOCKSTEP, *words, '--endpoints', self.admin_endpoints)
 
     def crashes(self) -> Any:
-        return json.loads(self.tool('crashes', 'list', '--json').stdout or '{"blocked": []}')
+        return json.loads(self.tool('crashes', 'list', '--json').stdout or '{}')
 
-    def wait_until_blocked(self, reason: str) -> int:
-        def entries() -> list[int]:
-            found = [one['entry'] for one in self.crashes()['blocked'] if reason in one['reason']]
-            return found if len(found) == len(self.names) - len(self.down) else []
-        return int(wait_until(entries, 'the members to be blocked: ' + reason)[0])
+    def members(self) -> Any:
+        return json.loads(self.tool('status', '--json').stdout)['members']
+
+    def transfer_leadership(self, name: str) -> None:
+        request = json.dumps({'targetID': next(int(one['id'], 16) for one in self.members() if one['name'] == name)})
+
+        def leads() -> bool:
+            socket = Path(self.admin_endpoint(self.leader()), 'admin.sock')
+            run('curl', '--unix-socket', socket, '--noproxy', '*', '-d', request, 'http://localhost/v3/maintenance/transfer-leadership')
+            return self.leader() == name
+        wait_until(leads, f'{name} to lead', interval=0.2)
+
+    def call_in_session(self, method: str, body: object) -> Any:
+        """The member that has such a call sends it to each new leader."""
+        def open_session() -> Any:
+            output = run(*self.curl(self.names[0], '/lockstep.Sessions/Open', {})).stdout
+            return json.loads(output).get('id') if output.startswith('{') else None
+        session = wait_until(open_session, 'a session')
+        return self.call_until_answered(method, body, f'lockstep-session: {session}', 'lockstep-sequence: 1')
+
+    def values(self, name: str, keys: Iterable[str]) -> dict[str, str]:
+        """The member's own rows with these keys, as far as they exist."""
+        with self.channel(name) as channel:
+            get = channel.unary_unary('/faulty.Rows/Get', ROW.SerializeToString, ROW.FromString)
+            rows = {key: retry(partial(get, ROW(key=key), timeout=20), 'a read', grpc.RpcError).value for key in keys}
+        return {key: value for key, value in rows.items() if value}
+
+    def deploy(self, name: str, program: str, bugs: str) -> None:
+        """Restarts the member. Any other member that starts later gets this program too."""
+        self.take_down(name)
+        self.program, self.bugs[name] = program, bugs
+        self.bring_up(name)
+        self.wait_until_all_serve()
 
     def state_hash(self, name: str) -> tuple[int, int, int]:
         """The newest index and its hash, as members report them to each other."""
@@ -123,6 +160,41 @@ class SupervisedCluster(ServiceCluster):
 
     def fatal_lines(self, name: str) -> list[Any]:
         return [json.loads(line) for line in self.last_words(name, lines=0).splitlines() if line.startswith('{"level":"fatal"')]
+
+
+class Load:
+    """Calls a write method, each time with a new key: at each member without a session, and through one client that fails over."""
+
+    def __init__(self, cluster: SupervisedCluster, method: str, pause: float) -> None:
+        self.cluster, self.method, self.pause = cluster, method, pause
+        self.acknowledged: dict[str, str] = {}  # the value of each response
+        self.errors: dict[str, grpc.StatusCode] = {}
+        self.is_over = threading.Event()
+        self._numbers = itertools.count()
+
+    def write_at(self, name: str) -> None:
+        while not self.is_over.wait(0.05):
+            with self.cluster.channel(name) as channel:
+                call = channel.unary_unary('/faulty.Rows/' + self.method, ROW.SerializeToString, ROW.FromString)
+                self._write_until_error(partial(call, timeout=2))
+
+    def write_in_session(self) -> None:
+        with Client('faulty.Rows', self.cluster.endpoints.split(','), timeout=5) as client:
+            while not self.is_over.wait(0.05):
+                self._write_until_error(partial(client.call, self.method, response_type=ROW))
+
+    def _write_until_error(self, call: Callable[[Any], Any]) -> None:
+        while not self.is_over.wait(self.pause):
+            key = f'key{next(self._numbers)}'
+            try:
+                self.acknowledged[key] = call(ROW(key=key, value=key)).value
+            except (grpc.RpcError, Error) as error:
+                self.errors[key] = error.code()
+                return
+
+    def wait_for_writes(self, count: int) -> None:
+        total = len(self.acknowledged) + count
+        wait_until(lambda: len(self.acknowledged) >= total, 'writes')
 
 
 class CrashTest(unittest.TestCase):
@@ -138,6 +210,24 @@ class CrashTest(unittest.TestCase):
         self.addCleanup(cluster.is_over.set)
         cluster.wait_until_all_serve()
         return cluster
+
+    @contextmanager
+    def load(self, cluster: SupervisedCluster, method: str = 'Put', pause: float = 0.05) -> Iterator[Load]:
+        """At its end, each member must have the row of each response."""
+        load = Load(cluster, method, pause)
+        with ThreadPoolExecutor(len(cluster.names) + 1) as pool:
+            writers = [pool.submit(load.write_in_session), *(pool.submit(load.write_at, name) for name in cluster.names)]
+            try:
+                load.wait_for_writes(10)
+                yield load
+                load.wait_for_writes(10)
+            finally:
+                load.is_over.set()
+        for writer in writers:
+            writer.result()
+        self.assert_equal_state(cluster)
+        for name in cluster.names:
+            self.assertEqual(cluster.values(name, load.acknowledged), load.acknowledged, name)
 
     def assert_equal_state(self, cluster: SupervisedCluster, **rows: str) -> None:
         cluster.wait_until_all_serve()

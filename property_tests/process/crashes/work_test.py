@@ -14,11 +14,9 @@ from typing import Any
 import grpc
 
 from apps.python.lockstep_client import Client, Error
-from property_tests.process.crashes.supervised import LOCKSTEP, CrashTest, SupervisedCluster
-from property_tests.process.service.rig import messages_of, run, wait_until
+from property_tests.process.crashes.supervised import FAST_ELECTIONS, LOCKSTEP, ROW, CrashTest, SupervisedCluster
+from property_tests.process.service.rig import run, wait_until
 from property_tests.support.forms import slow
-
-Row = messages_of(Path(__file__).with_name('faulty.proto')).Row
 
 
 def value_of(cluster: SupervisedCluster, key: str) -> str:
@@ -39,7 +37,7 @@ def follow_advice(cluster: SupervisedCluster, cause: str) -> None:
 class FailedWorkTest(CrashTest):
     def test_a_crashed_timer_fires_when_doctors_advice_is_followed(self) -> None:
         cluster = self.cluster(1)
-        self.assertEqual(set(cluster.crashes()), {'blocked', 'handlers', 'skipped'})
+        self.assertEqual(set(cluster.crashes()), {'handlers', 'skipped'})
         cluster.bugs['m0'] = ''  # from the next start on
         cluster.call('m0', 'Remind', {'key': 'null'})
         [failed] = wait_until(lambda: cluster.crashes().get('failed'), 'the failed timer')
@@ -51,15 +49,16 @@ class FailedWorkTest(CrashTest):
         self.assertEqual(cluster.tool('crashes', 'retry-work', str(failed['id'])).returncode, 1)
 
     @slow
-    def test_a_retry_that_crashes_is_not_sent_again(self) -> None:
-        cluster = self.cluster(1)
-        cluster.call('m0', 'Remind', {'key': 'null'})
-        [failed] = wait_until(lambda: cluster.crashes().get('failed'), 'the failed timer')
-        cluster.wait_until_all_serve()
+    def test_a_retry_that_crashes_ends_the_leader_once(self) -> None:
+        cluster = self.cluster(3, *FAST_ELECTIONS)
+        cluster.call_in_session('Remind', {'key': 'null'})
+        [failed] = wait_until(lambda: cluster.crashes().get('failed'), 'the failed timer', interval=0.2)
+        self.assert_equal_state(cluster)
+        cluster.ends.clear()
         retried = cluster.tool('crashes', 'retry-work', str(failed['id']))
         self.assertEqual(retried.returncode, 3, retried.stderr)
-        cluster.wait_until_all_serve()
-        self.assertEqual((len(cluster.ends), cluster.crashes()['failed']), (2, [failed]))
+        self.assert_equal_state(cluster)
+        self.assertEqual((len(cluster.ends), cluster.crashes()['failed']), (1, [failed]))
         self.assertEqual(cluster.tool('crashes', 'discard-work', str(failed['id']), '--accept-data-loss').returncode, 0)
         self.assertNotIn('failed', cluster.crashes())
 
@@ -127,12 +126,12 @@ class RestoreTest(CrashTest):
         cluster = self.cluster(1)
         cluster.call('m0', 'Put', {'key': 'a', 'value': 'old'})
         backup = self.save(cluster, 'backup')
-        with Client('faulty.Rows', [cluster.client_url('m0')]) as client, client.stream('Watch', Row(key='a'), Row) as stream:
-            self.assertEqual(stream.next(60), Row(value='old'))
+        with Client('faulty.Rows', [cluster.client_url('m0')]) as client, client.stream('Watch', ROW(key='a'), ROW) as stream:
+            self.assertEqual(stream.next(60), ROW(value='old'))
             cluster.take_down('m0')
             cluster.bring_up('m0')
             cluster.call_until_answered('Put', {'key': 'a', 'value': 'new'})
-            self.assertEqual(stream.next(60), Row(value='new'))
+            self.assertEqual(stream.next(60), ROW(value='new'))
             self.restore(cluster, backup)
             with self.assertRaises(Error) as raised:
                 stream.next(60)
@@ -147,7 +146,7 @@ class DamageTest(CrashTest):
         self.read_damaged_row('Get', 'MARK' * 500)
 
     @slow
-    def test_in_the_log(self) -> None:
+    def test_in_a_timer_on_the_leader(self) -> None:
         self.read_damaged_row('Remind', 'fired')
 
     def read_damaged_row(self, method: str, expected: str) -> None:
@@ -156,9 +155,9 @@ class DamageTest(CrashTest):
         # The other rows keep the scrubber and the cleaning of small volumes from finding the damage first.
         # The calls have no session. Its cached responses would become garbage, and cleaning would then read the value.
         with grpc.insecure_channel(cluster.client_url('m2').removeprefix('http://'), [('grpc.enable_http_proxy', 0)]) as channel:
-            put = channel.unary_unary('/faulty.Rows/Put', Row.SerializeToString)
+            put = channel.unary_unary('/faulty.Rows/Put', ROW.SerializeToString)
             for number in range(70):
-                row = Row(key=str(number), value=value if number == 60 else 'x' * 1_000_000)
+                row = ROW(key=str(number), value=value if number == 60 else 'x' * 1_000_000)
                 wait_until(lambda: put.future(row, timeout=20).code() == grpc.StatusCode.OK, 'a put')
         with cluster.lock:
             cluster.down.add('m2')
@@ -170,6 +169,8 @@ class DamageTest(CrashTest):
         cluster.bring_up('m2')
         cluster.wait_until_all_serve()
 
+        if method == 'Remind':
+            cluster.transfer_leadership('m2')
         cluster.call('m2', method, {'key': '60'})
         wait_until(lambda: (cluster.call('m2', 'Get', {'key': '60'}) or {}).get('value') == expected, 'the repair')
         self.assertEqual((len(cluster.ends), cluster.crashes()['handlers']), (1, []))

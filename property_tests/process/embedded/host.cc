@@ -9,13 +9,15 @@
 //   finish          ends the threads
 //   feed            prints `executed KEY` for each put so far
 //   backup FILE     saves a backup
-//   crash           makes a write whose handler kills the process
+//   crash           repeats a write whose handler kills the process, and prints `refused MESSAGE` once that fails for good
+//   fuse            makes a timer kill the process, if the cluster was founded with the variable EMBEDDED_HOST_TIMER
 //   bench WAY METHOD CALLERS SECONDS    prints the CPU time of the process per call; WAY is `futures`, `callbacks` or the client URL
 #include <sys/resource.h>
 
 #include <atomic>
 #include <chrono>
 #include <csignal>
+#include <cstdlib>
 #include <iostream>
 #include <latch>
 #include <memory>
@@ -33,8 +35,19 @@ namespace {
 
 using features::Row;
 
-// A put with the name `crash` dies in this index's function.
 struct Crashing : service::testing::Features {
+  Crashing() { on_version(2, "timer", &Crashing::start_timer); }
+
+  void start_timer(lockstep::Write& at) {
+    if (std::getenv("EMBEDDED_HOST_TIMER") != nullptr) timers.set("fuse", at.now);  // NOLINT(concurrency-mt-unsafe)
+  }
+  void crash_if_row_exists(lockstep::Write& at, const std::string& key) {
+    if (rows.contains(key)) static_cast<void>(std::raise(SIGKILL));
+    timers.set(key, at.now + std::chrono::milliseconds(100));
+  }
+  lockstep::Timers<std::string> timers{this, "timers", &Crashing::crash_if_row_exists};
+
+  // A put with the name `crash` dies in this index's function.
   static std::optional<std::string> crash_for_name(const Row& row) {
     if (row.name() == "crash") static_cast<void>(std::raise(SIGKILL));
     return std::nullopt;
@@ -70,6 +83,7 @@ class Host {
     if (command == "feed") print_feed();
     if (command == "backup") check(member()->save_backup(argument));
     if (command == "crash") crash();
+    if (command == "fuse") static_cast<void>(put_until_decided(row_of("fuse", "")));
     if (command == "bench") bench(argument, words);
     print("done");
   }
@@ -118,10 +132,17 @@ class Host {
     check(feed.error());
   }
 
+  lockstep::Result<Row> put_until_decided(const Row& row) {
+    for (;;) {
+      lockstep::Result<Row> put = member()->call<Row>("Put", row).get();
+      if (put || put.error().code != lockstep::Code::unavailable) return put;
+    }
+  }
+
   void crash() {
     Row row;
     row.set_name("crash");
-    member()->call<Row>("Put", row).wait();
+    if (const lockstep::Result<Row> put = put_until_decided(row); !put) print("refused " + put.error().message);
   }
 
   // Each caller has one call open at a time.

@@ -1,7 +1,9 @@
 """Processes of host.cc."""
+import os
 import queue
 import subprocess
 import threading
+from contextlib import suppress
 from pathlib import Path
 
 from property_tests.support.member import free_port
@@ -22,6 +24,7 @@ class Host:
                                         stdout=subprocess.PIPE, text=True)
         self.output: dict[str, list[str]] = {}  # the rest of each line, by its first word
         self._ends: queue.Queue[bool] = queue.Queue()
+        self._open_count = 0  # the commands whose end run() has not seen
         self._reader = threading.Thread(target=self._read)
         self._reader.start()
 
@@ -34,11 +37,20 @@ class Host:
                 self._ends.put(True)
         self._ends.put(False)
 
+    def send(self, command: str) -> None:
+        assert self.process.stdin is not None
+        self._open_count += 1
+        with suppress(BrokenPipeError):
+            os.write(self.process.stdin.fileno(), command.encode() + b'\n')
+
     def run(self, command: str) -> bool:
         """Returns False if the process has ended instead."""
-        assert self.process.stdin is not None
-        print(command, file=self.process.stdin, flush=True)
-        return self._ends.get(timeout=TIMEOUT_SECONDS)
+        self.send(command)
+        while self._open_count > 0:
+            self._open_count -= 1
+            if not self._ends.get(timeout=TIMEOUT_SECONDS):
+                return False
+        return True
 
     def end(self) -> int:
         assert self.process.stdin is not None

@@ -9,12 +9,14 @@ import sys
 import tempfile
 import unittest
 from collections import Counter
+from collections.abc import Callable
 from pathlib import Path
+from unittest import mock
 
 from property_tests.process.embedded.hosts import TIMEOUT_SECONDS, Host, cluster_settings
 from property_tests.support.founding import found
-from property_tests.support.forms import IS_SHORT
-from property_tests.support.member import READY, ServerProcess, wait_until
+from property_tests.support.forms import IS_SHORT, slow
+from property_tests.support.member import READY, ServerProcess, metric, wait_until
 
 PROGRAM, SERVE_MAIN = sys.argv[1:3]
 QUICK_ELECTIONS = {'heartbeat-interval': '30', 'election-timeout': '300'}
@@ -48,22 +50,50 @@ class ProcessesTest(unittest.TestCase):
         self.assertEqual([host.output.get('error') for host in hosts], [None] * 3)
         self.assertEqual([host.end() for host in hosts], [0] * 3)
 
-    def test_a_handler_that_keeps_killing_the_program_is_not_run_again(self) -> None:
-        [settings] = cluster_settings(self.folder, 1)
-        with Host(PROGRAM, settings) as host:
-            self.assertFalse(host.run('crash'))
-        # docs/service/embedding.md says about five deaths. A member waits only 5 ms for the thread that writes its note, so a death on a
-        # busy machine may not count.
-        for _ in range(15):
-            with Host(PROGRAM, settings) as host:
-                wait_until(lambda: host.process.poll() is not None or 'lockstep crashes' in self.log(), 'a death or advice',
-                           TIMEOUT_SECONDS, details=self.log)
-                if host.process.poll() is None:
-                    self.assertIn('the previous process was killed while a handler was running', self.log())
-                    self.assertEqual(host.end(), 0)
-                    return
-                self.assertEqual(host.process.returncode, -signal.SIGKILL)
-        self.fail('the member still runs the handler')
+    def crash_request_and_timer(self, size: int) -> None:
+        """A supervisor restarts each program, which then repeats its last command."""
+        self.enterContext(mock.patch.dict(os.environ, EMBEDDED_HOST_TIMER='1'))
+        settings = [one | QUICK_ELECTIONS for one in cluster_settings(self.folder, size)]
+        hosts = [self.enterContext(Host(PROGRAM, one)) for one in settings]
+        dead: list[Host] = []
+        found(self.folder / 'm0')
+
+        def supervise(command: str, is_done: Callable[[], object]) -> None:
+            def restart_dead() -> object:
+                for number, host in enumerate(hosts):
+                    if host.process.poll() is None:
+                        continue
+                    self.assertEqual(host.process.returncode, -signal.SIGKILL)
+                    dead.append(host)
+                    hosts[number] = self.enterContext(Host(PROGRAM, settings[number]))
+                    if number == size - 1:
+                        hosts[number].send(f'write {len(dead)}')
+                    if number == 0:
+                        hosts[number].send(command)
+                return is_done()
+            hosts[0].send(command)
+            wait_until(restart_dead, f'the recovery from `{command}`', TIMEOUT_SECONDS, interval=0.1, details=self.log)
+            print(f'{size} members have recovered from `{command}`, after {len(dead)} deaths so far')
+
+        def is_timer_parked() -> bool:
+            return all(metric(one['listen-client-urls'], 'lockstep_service_unfinished_work{kind="failed",name="timers"}') for one in settings)
+
+        self.assertTrue(hosts[-1].run('write first'))
+        wait_until(lambda: 'acknowledged' in hosts[-1].output, 'the first writes')
+        supervise('crash', lambda: 'refused' in hosts[0].output)
+        self.assertIn('disabled for this request', hosts[0].output['refused'][0])
+        supervise('fuse', is_timer_parked)
+
+        self.assertTrue(hosts[-1].run('finish') and hosts[0].run('feed'))
+        executed = Counter(hosts[0].output['executed'])
+        self.assertEqual([key for host in dead + hosts for key in host.output.get('acknowledged', []) if executed[key] != 1], [])
+
+    def test_a_request_and_a_timer_that_kill_the_only_program_are_not_run_again(self) -> None:
+        self.crash_request_and_timer(1)
+
+    @slow
+    def test_three_programs_recover_from_a_request_and_a_timer_that_kill_them(self) -> None:
+        self.crash_request_and_timer(3)
 
     def test_serve_returns_and_leaves_the_program_its_sqlite(self) -> None:
         [settings] = cluster_settings(self.folder, 1)
