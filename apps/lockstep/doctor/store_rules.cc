@@ -235,7 +235,7 @@ void judge_repairs(const ClusterFacts& facts, const MemberFacts& member, Finding
   if (has_diverged && service_of(facts) != nullptr) {
     advice =
         "Its state differed from that of the others. If they went back to old copies of their disks, its quarantine/ has the only copy "
-        "of later writes. Otherwise the cause is bad memory or a bug, or, before an upgrade from release 0.6.0 is finalized, a handler "
+        "of later writes. Otherwise the cause is bad memory or a bug, or, before an upgrade from 0.6.0 is finalized, a handler "
         "that is not deterministic. Remove the cause, because a second divergence within 24 hours stops all writes. ";
   } else if (has_diverged) {
     advice =
