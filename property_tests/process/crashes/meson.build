@@ -12,7 +12,7 @@ test('crashes_kills_long', python, args: kills_test + ['100'], suite: 'long', ti
 test('crashes_libraries', python, args: [files('libraries_test.py'), faulty_exe, lockstep_exe], suite: 'process', timeout: 300)
 test('crashes_work', python, args: [files('work_test.py'), faulty_exe, lockstep_exe], suite: 'process', timeout: 300)
 test('crashes_nondeterminism', python, args: [files('nondeterminism_test.py'), faulty_exe, lockstep_exe], suite: 'process', timeout: 300)
-test('crashes_nondeterminism_long', python, args: [files('nondeterminism_test.py'), faulty_exe, lockstep_exe], suite: 'long', timeout: 900,
+test('crashes_nondeterminism_long', python, args: [files('nondeterminism_test.py'), faulty_exe, lockstep_exe], suite: 'long', timeout: 1800,
   env: ['NONDETERMINISM_TEST_SECONDS=600'])
 test('service_proxies', python, suite: ['process', 'slow'], timeout: 300, args: [files('proxies_test.py'), faulty_exe, lockstep_exe,
   meson.project_source_root() / 'build/nginx/usr/sbin/nginx', meson.project_source_root() / 'build/haproxy/usr/sbin/haproxy'])

@@ -27,8 +27,9 @@ class NondeterminismTest(CrashTest):
         leader_kills = 0
         with self.load(cluster, 'Draw', pause=0.1) as load:
             while time.monotonic() < end or leader_kills == 0:
-                # Some processes live long enough for the leader to compare the members' hashes.
-                load.wait_for_writes(chance.randrange(1, 400 if len(cluster.ends) % 4 == 3 else 40))
+                # In a long run, some processes live long enough for the leader to compare the members' hashes.
+                is_long_life = len(cluster.ends) % 4 == 3 and end - time.monotonic() > 20
+                load.wait_for_writes(chance.randrange(1, 400 if is_long_life else 40))
                 leader = cluster.leader()
                 names = chance.choice([[leader], [leader], [chance.choice(cluster.names)], cluster.names])
                 leader_kills += leader in names

@@ -76,7 +76,8 @@ class ProcessesTest(unittest.TestCase):
             print(f'{size} members have recovered from `{command}`, after {len(dead)} deaths so far')
 
         def is_timer_parked() -> bool:
-            return all(metric(one['listen-client-urls'], 'lockstep_service_unfinished_work{kind="failed",name="timers"}') for one in settings)
+            series = 'lockstep_service_unfinished_work{kind="failed",name="timers"}'
+            return all(metric(one['listen-client-urls'], series) for one in settings)
 
         self.assertTrue(hosts[-1].run('write first'))
         wait_until(lambda: 'acknowledged' in hosts[-1].output, 'the first writes')
