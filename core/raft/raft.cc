@@ -139,6 +139,7 @@ void Raft::on_message(base::MemberId from, const Message& message, Output& outpu
 bool Raft::meet_later_term(base::MemberId from, const Message& message, Output& output) {
   base::MemberId leader;
   if (const auto* request = std::get_if<VoteRequest>(&message)) {
+    if (from == leader_) pause_ticks_ = 0;  // it has restarted, and leads no more
     // A member that was cut off, or removed, must not depose a leader that the others hear (§6, thesis §4.2.3).
     if (is_led() && !request->is_transfer) {
       output.marks.add(request->is_pre_vote ? base::Mark::pre_vote_refused_as_led : base::Mark::vote_refused_as_led);

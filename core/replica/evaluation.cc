@@ -13,6 +13,15 @@
 
 namespace replica::inline lockstep_internal {
 
+namespace {
+
+// Nothing is evaluated for a short time, in which the followers hear from this leader.
+void let_messages_leave(Driver& driver, io::Timer& timer) {
+  driver.world.clock.arm(timer, driver.world.clock.moment() + driver.options.tick_interval / 20);
+}
+
+}  // namespace
+
 // The gate has counted the commands, but their entries may be much larger.
 std::uint64_t Evaluation::room_bytes() const {
   const std::uint64_t kept_bytes_max = driver_.options.kept_bytes_max;
@@ -27,14 +36,18 @@ Rate Evaluation::append_slice(const Rate& allowance) {
   const std::uint64_t entries_max = std::min(allowance.entries, driver_.options.apply_slice_entries);
   const std::uint64_t bytes_max = std::min(allowance.bytes, room_bytes());
   const base::Duration allowed_pause = driver_.options.tick_interval * raft.pause_ticks();
+  // The budget only estimates, and knows nothing of what a command computes.
   const io::Slice slice(driver_.world.loop.budget());
+  const base::Instant began = driver_.world.clock.moment();
+  const auto has_taken = [&](base::Duration time) { return driver_.world.clock.moment() - began >= time; };
 
   raft::Propose batch{.items = {}, .is_admitted = true};
   Rate appended{0, 0};
   base::Result<Evaluator::Verdict> verdict;
   has_held_commands_ = false;
   const auto choose = [&](std::string_view proposed) {
-    if (appended.entries > 0 && (appended.entries >= entries_max || appended.bytes >= bytes_max || slice.is_over())) {
+    const bool is_full = appended.entries >= entries_max || appended.bytes >= bytes_max;
+    if (appended.entries > 0 && (is_full || slice.is_over() || has_taken(io::kTurnMax))) {
       driver_.hurry();
       return Choice::stop;
     }
@@ -67,13 +80,14 @@ Rate Evaluation::append_slice(const Rate& allowance) {
   if (driver_.is_stopped()) return appended;
   if (!verdict) driver_.on_store_failed(verdict.error());
   else if (verdict->kind == Kind::pause) announce(verdict->pause);
+  else if (has_taken(driver_.options.tick_interval)) let_messages_leave(driver_, announcing_);
   return appended;
 }
 
 void Evaluation::announce(base::Duration pause) {
   const base::Duration tick = driver_.options.tick_interval;
   driver_.step(raft::AnnouncePause{static_cast<std::uint32_t>(pause / tick + 1)});
-  if (!driver_.is_stopped()) driver_.world.clock.arm(announcing_, driver_.world.clock.now() + tick / 20);
+  if (!driver_.is_stopped()) let_messages_leave(driver_, announcing_);
 }
 
 void Evaluation::on_tick() {

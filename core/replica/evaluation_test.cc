@@ -224,6 +224,22 @@ TEST_CASE("a leader that hands over forwards its commands as they were proposed"
   CHECK_EQ(second.machine.evaluation_count, 1);
 }
 
+TEST_CASE("forwarded commands outlive the time between two leaders") {
+  EvaluatingCluster cluster;
+  EvaluatingMember& leader = cluster.leader();
+  EvaluatingMember& successor = cluster.follower();
+  leader.machine.is_holding = true;
+  const Ticket& forwarded = cluster.propose(successor, "h");
+  cluster.run_for(50ms);
+  leader.replica.transfer_leadership(successor.id);
+  while (leader.replica.status().role == raft::Role::leader) cluster.run_for(1ms);
+  cluster.cut_off = {leader.id};
+  cluster.run_for(300ms);
+  cluster.cut_off.clear();
+  cluster.run_for(1s);
+  CHECK(forwarded.is_applied);
+}
+
 TEST_CASE("the outcome of a deposed leader is lost, and never forwarded") {
   EvaluatingCluster cluster;
   EvaluatingMember& first = cluster.leader();

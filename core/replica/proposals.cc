@@ -112,9 +112,14 @@ void Proposals::add(const raft::ForwardedProposal& proposal) {
 }
 
 void Proposals::forget_forwarded() {
+  if (forwarded_count_ == 0) return;
+  raft::ForwardedProposal left;
   for (QueuedCommand& one : queued_) {
-    if (one.is_forwarded) release(one);
+    if (!one.is_forwarded || one.record == nullptr) continue;
+    left.items.push_back({base::EntryKind::command, one.record});
+    release(one);
   }
+  add_passed_on(left);
   forget_abandoned();
 }
 

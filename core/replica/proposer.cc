@@ -113,7 +113,9 @@ bool Proposer::slow_down(const raft::ForwardedProposal& proposal) {
   const bool is_queueing = evaluation_ || is_throttled() || is_refused_;
   if (!is_queueing || !driver_.leads() || proposal.term != driver_.raft().term()) return false;
   // The senders' gates do not see this queue. Their clients time out, as if the network had lost the proposal.
-  const bool is_full = evaluation_ && proposals_.forwarded_bytes() >= driver_.options.kept_bytes_max;
+  const bool holds_many =
+      evaluation_ && evaluation_->has_held_commands() && proposals_.forwarded_count() >= driver_.options.kept_entries_max;
+  const bool is_full = holds_many || (evaluation_ && proposals_.forwarded_bytes() >= driver_.options.kept_bytes_max);
   if (is_full) driver_.world.observer.reached(base::Mark::gate_kept);
   else proposals_.add(proposal);
   return true;

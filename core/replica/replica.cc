@@ -239,7 +239,9 @@ void Replica::watch_disk() {
   // A log may also be full of what nobody commits, since too few of the others have it. To hand over then helps nobody, and breaks off the
   // snapshot that one of them waits for.
   const bool store_is_behind = applier_.durable().applied < raft().committed() && !applier_.is_held();
-  const bool is_refusing = store_is_behind && !gate() && !proposer_.is_throttled();
+  // An evaluator holds commands back long before the gate closes.
+  const bool is_holding = driver_.machine.evaluator() != nullptr && !proposer_.proposals().is_queue_empty();
+  const bool is_refusing = store_is_behind && (!gate() || is_holding) && !proposer_.is_throttled();
   if (disk_watch_.tick(driver_.writer().write_under_way(), is_refusing, applier_.durable())) return;
   const base::MemberId to = successor();
   if (to == base::MemberId::none) return;  // somebody may answer by the next tick

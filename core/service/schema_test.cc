@@ -3,6 +3,7 @@
 #include <memory>
 #include <string>
 
+#include "core/node/level_list.h"
 #include "core/service/testing/test_script.h"
 
 namespace service::testing {
@@ -124,8 +125,9 @@ TEST_CASE("a member refuses the data of another service, whether it is in the st
   }
 }
 
-TEST_CASE("nondeterminism is reported with the member, the entry and the table, and stops writes") {
+TEST_CASE("below feature level 23, nondeterminism is reported with its member, and stops writes") {
   ScriptCluster cluster(3);
+  for (const auto& member : cluster.members) member->run_at(node::Level::release_0_6);
   for (const std::size_t first_member : {0U, 2U}) {
     cluster.set_custom(
         [first_member](Script& script, lockstep::Write& /*at*/) {
@@ -137,14 +139,12 @@ TEST_CASE("nondeterminism is reported with the member, the entry and the table, 
   }
   cluster.start();
   cluster.write(0, "custom");
-  const std::uint64_t index = cluster.status(0).raftappliedindex();
   for (int i = 0; i < 10; ++i) cluster.write(0, "put a 1");
   cluster.sim.run_for(7s);
 
   const std::string odd = base::to_text(base::MemberId(cluster.status(2).header().member_id()));
   const TestMember& leader = cluster[cluster.leader()];
   CHECK(leader.has_logged("member-in-minority=" + odd));
-  CHECK(leader.has_logged("log-index=" + std::to_string(index) + " method=Write table=counter"));
   CHECK(cluster.write(0, "add").starts_with("DATA_LOSS"));
   CHECK_EQ(cluster.read(0, "same"), "1");
   CHECK(cluster.read(2, "same").starts_with("DATA_LOSS"));

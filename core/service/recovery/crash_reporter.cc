@@ -8,10 +8,11 @@ namespace service::inline lockstep_internal {
 namespace {
 
 base::Error promised_not_to_run(base::LogIndex entry) {
-  return {base::Code::invalid,
-          "an earlier release has crashed in log entry " + to_text(entry) +
-              ", and has promised its cluster not to run that; start that release again, follow its `lockstep crashes list` until no entry "
-              "blocks this member, and then upgrade. `dump` and `lockstep export-raw` can read this directory meanwhile"};
+  return {
+      base::Code::invalid,
+      "an earlier release has crashed in log entry " + to_text(entry) +
+          ", and has promised its cluster not to run that; start that release again, follow its `lockstep crashes list` until no entry "
+          "blocks this member, and then upgrade. If the leader is upgraded already, replace this member instead. `dump` and `lockstep export-raw` can read this directory meanwhile"};
 }
 
 }  // namespace

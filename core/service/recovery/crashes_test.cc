@@ -191,6 +191,7 @@ TEST_CASE("a member refuses to run with the promise of release 0.6.0 not to run 
     cluster.sim.run_for(10s);
     const CrashRecord record{base::LogIndex(entry), 7, 0, base::LogIndex(entry), 1, 2};
     REQUIRE(write_crash_record(cluster[0].machine.world().disk, record).has_value());
+    cluster.sim.run_for(1s);
     cluster.deploy(0, "new");
     cluster.sim.run_for(10s);
   };
@@ -237,7 +238,7 @@ TEST_CASE("crashes add up only within an hour, and only for one handler") {
         Case{"later", {Role::method, 3, first.at + 61min}, false, false},
         Case{"a gauge of that name", {Role::gauge, 0, first.at}, false, false}, Case{"from before the feature level", {}, true, false}}) {
     CAPTURE(one.name);
-    const CrashedHandler handler{"Get", {{1, first}, {2, one.second}}};
+    const CrashedHandler handler{"Get", {{11, first}, {12, one.second}}};
     CHECK(handler.is_disabled(Role::method) == one.disables);
     CHECK(handler.refuses(1) == one.refuses);
     CHECK_FALSE(handler.is_disabled(Role::uncalled));

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/node/level_list.h"
 #include "core/service/testing/features_cluster.h"
 #include "core/service/testing/test_backups.h"
 #include "io/work_list.h"
@@ -30,8 +31,11 @@ struct NotingWatch final : HandlerWatch {
 struct CheckedCluster : FeaturesCluster {
   using Change = std::function<void(lockstep::detail::Definition&)>;
 
-  CheckedCluster() : FeaturesCluster(3) {
-    for (const auto& member : members) member->options.handler_watch = std::make_shared<NotingWatch>();
+  explicit CheckedCluster(node::Level level = node::Level::release_0_7) : FeaturesCluster(3) {
+    for (const auto& member : members) {
+      member->options.handler_watch = std::make_shared<NotingWatch>();
+      member->run_at(level);
+    }
     start();
   }
 
@@ -78,6 +82,11 @@ struct CheckedCluster : FeaturesCluster {
   int build_count = 0;
 };
 
+// Its members run each write.
+struct ClusterBeforeOutcomes : CheckedCluster {
+  ClusterBeforeOutcomes() : CheckedCluster(node::Level::release_0_6) {}
+};
+
 void lose_puts(lockstep::detail::Definition& definition) {
   definition.version = 3;
   definition.methods.front().handler = [](auto&&... /*arguments*/) { return lockstep::detail::Outcome(); };
@@ -104,7 +113,14 @@ CheckedCluster::Change observing_index(const std::function<void()>& observe) {
 
 }  // namespace
 
-TEST_CASE_FIXTURE(CheckedCluster, "a build that replays acknowledged writes differently stores nothing, and raises no version") {
+TEST_CASE_FIXTURE(CheckedCluster, "a build whose handler has changed keeps the acknowledged writes") {
+  put(0, row("a", "kept"));
+  deploy({0, 1, 2}, lose_puts);
+  start();
+  for (std::size_t member = 0; member < 3; ++member) CHECK_EQ(get(member, "a"), "kept");
+}
+
+TEST_CASE_FIXTURE(ClusterBeforeOutcomes, "a build that replays acknowledged writes differently stores nothing, and raises no version") {
   sim.run_for(1s);
   for (const char* const key : {"a", "b", "c"}) put(0, row(key, "kept"));
   deploy({0, 1, 2}, lose_puts);

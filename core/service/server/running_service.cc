@@ -119,6 +119,9 @@ void RunningService::hand_over_if_unfit() {
   if (!others.empty()) context_.replica.transfer_leadership(others[handover_count_++ % others.size()]);
 }
 
+// Behind the switch to outcomes, a diverged leader would spread its state.
+bool RunningService::needs_equal_states_for_level() const { return true; }
+
 // A restored cluster serves at the version of its backup, and then upgrades like any other.
 const node::AgreedLevel* RunningService::own_level() const {
   return context_.machine.header().version != 0 && context_.is_restored() ? nullptr : &version_;

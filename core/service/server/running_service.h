@@ -58,7 +58,7 @@ class RunningService final : public node::RunningApplication, private MachineLis
   void on_held_below_floor() override { open_local_port(); }
   base::Status on_serving() override;
   void add_upgrade_status(lockstep::UpgradeStatus& status) const override;
-  bool needs_equal_states_for_level() const override { return true; }
+  bool needs_equal_states_for_level() const override;
   void add_metrics(node::MetricsText& text) override;
   void add_stored_metrics(node::MetricsText& text) override;
   bool has_data_for_backup() const override { return context_.machine.is_founded(); }

@@ -67,10 +67,15 @@ std::optional<std::string> Draft::seek_applied(TableId table, std::string_view k
     const Change* const change = found ? newest(table, *found) : nullptr;
     return change != nullptr && !change->is_put;
   };
-  std::optional<std::string> first = applied_.seek(table, key, where);
-  if (!first || !is_erased(first)) return first;
-  std::optional<std::string>& next = tables_[table].jumps[is_backward(where) ? 1 : 0].try_emplace(*first, first).first->second;
-  while (next && is_erased(next)) next = applied_.seek(table, *next, is_backward(where) ? Seek::before : Seek::after);
+  auto& jumps = tables_[table].jumps[is_backward(where) ? 1 : 0];
+  std::optional<std::string> next = applied_.seek(table, key, where);
+  std::vector<std::string> passed;
+  while (next && is_erased(next)) {
+    const std::string& erased = passed.emplace_back(std::move(*next));
+    const auto jump = jumps.find(erased);
+    next = jump != jumps.end() ? jump->second : applied_.seek(table, erased, is_backward(where) ? Seek::before : Seek::after);
+  }
+  for (std::string& erased : passed) jumps.insert_or_assign(std::move(erased), next);
   return next;
 }
 

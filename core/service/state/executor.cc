@@ -17,6 +17,8 @@ namespace {
 
 // At most, without the command, the answer and the changes, and with a usual header and usual conditions.
 constexpr std::size_t kOutcomeOverheadBytes = 256;
+// The log gets no larger request that is refused for lack of room, so retries cannot use up the space that erasures need.
+constexpr std::size_t kRefusedRequestBytesMax = 16U << 10U;
 
 }  // namespace
 
@@ -91,8 +93,9 @@ base::Status Executor::evaluate(const replica::Command& logged, const Command& c
 
   // The entry has the command as it was evaluated. One that is committed is not stored again.
   std::string shorter_tick;
-  if (entry.is_cut_short) shorter_tick = encode({command.kind, command.session, entry.step, command.name});
-  const std::string_view bytes = place == RunPlace::after_commit ? "" : entry.is_cut_short ? shorter_tick : logged.bytes;
+  std::string_view bytes = place == RunPlace::after_commit ? "" : logged.bytes;
+  if (entry.is_cut_short) bytes = shorter_tick = encode({command.kind, command.session, entry.step, command.name});
+  if (entry.reports.refused_bytes > 0 && command.payload.size() > kRefusedRequestBytesMax) bytes.remove_suffix(command.payload.size());
   const std::size_t command_at = record.size() + 1 + base::varint_size(bytes.size());
   finish(entry, logged.id, bytes, record);
   if (!bytes.empty()) write_stamp(std::span(record).subspan(command_at, bytes.size()), command.stamp);

@@ -85,6 +85,17 @@ TEST_CASE("a session's large responses need room, unless their write frees as mu
   CHECK_EQ(cluster.write(0, "take large", in_session(cluster.open_session(0), 1)).size(), 50'000);
 }
 
+TEST_CASE("large requests that a full store refuses do not fill the disk") {
+  SmallCluster cluster(false);
+  cluster[0].options.tuning.log_segment_bytes = 1U << 20U;
+  cluster[0].machine.disk_faults().capacity_bytes = 1U << 30U;
+  cluster.start();
+  cluster.fill();
+  const std::uint64_t free_before = *cluster[0].machine.world().disk.free_bytes();
+  for (int i = 0; i < 20; ++i) CHECK(cluster.refuses("put large " + std::string(500'000, 'x')));
+  CHECK_GT(*cluster[0].machine.world().disk.free_bytes() + (2U << 20U), free_before);
+}
+
 TEST_CASE("a task leaves the disk the space that erasing needs") {
   SmallCluster cluster(true);
   cluster[0].options.config.quota_backend_bytes = -1;
@@ -115,7 +126,7 @@ TEST_CASE("keys that need most of the memory limit raise the alarm") {
   int count = 0;
   while (!cluster.refuses("put " + std::to_string(count) + std::string(200'000, 'k') + " 1")) REQUIRE(++count < 50);
   CHECK(count > 30);
-  CHECK(cluster[0].has_logged("their share of the memory limit"));
+  cluster.wait_until([&] { return cluster[0].has_logged("their share of the memory limit"); });
   CHECK_FALSE(cluster.refuses("erase 0" + std::string(200'000, 'k')));
 }
 

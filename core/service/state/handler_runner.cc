@@ -39,9 +39,14 @@ Transaction HandlerRunner::begin() {
 }
 
 void HandlerRunner::commit(EntryContext& entry) {
+  constexpr std::size_t kConditionBytesMax = 1U << 20U;  // in one entry
   ASSERT(!watched_);
   state_.pending().commit(entry.earlier == nullptr);
   for (const std::string& condition : effects_.notified) append_condition(entry.conditions, condition);
+  if (entry.conditions.size() > kConditionBytesMax) {
+    entry.conditions.clear();
+    entry.wakes_all = true;
+  }
   std::ranges::move(effects_.lines, std::back_inserter(entry.reports.lines));
   std::ranges::move(effects_.samples, std::back_inserter(entry.reports.samples));
   drop_effects();

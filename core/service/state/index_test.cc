@@ -2,6 +2,7 @@
 #include <memory>
 #include <string>
 
+#include "core/node/level_list.h"
 #include "core/service/testing/features_cluster.h"
 
 namespace service::testing {
@@ -28,13 +29,14 @@ TEST_CASE("a new cluster runs the handlers of all versions in order, and an upgr
   CHECK_EQ(cluster.get(0, "versions"), "12");
 }
 
-TEST_CASE("a build that lacks a hook of the log stops at it") {
+TEST_CASE("below feature level 23, a build that lacks a hook of the log stops at it") {
   const auto without_hook = [] {
     auto service = std::make_unique<Features>(1);
     lockstep::detail::definition_of(*service).hooks.clear();
     return service;
   };
   FeaturesCluster other(1, first_release);
+  other[0].run_at(node::Level::release_0_6);
   other.start();
   other[0].crash(io::sim::CrashKind::power_loss);
   other[0].make_service = without_hook;

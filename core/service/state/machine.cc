@@ -211,12 +211,11 @@ base::Status Machine::apply_logged(const replica::Command& logged) {
   const std::optional<Command> command = outcome ? decode(outcome->command) : std::nullopt;
   if (!command || !state_.logs_outcomes()) return schema().foreign_command();
 
+  // This member or the leader has diverged just before the switch. The leader may have acknowledged the write, so its rows stay, and the
+  // comparison of hashes finds the member that needs a repair.
   if (outcome->based_on != header().write_count) {
-    world_.observer.log(io::Level::error, "ignored an entry whose outcome was computed on another state; run `lockstep doctor`",
+    world_.observer.log(io::Level::error, "applied an entry whose outcome was computed on another state; run `lockstep doctor`",
                         {{"log-index", to_text(logged.id.index)}});
-    drop_pending();
-    answer_ = made_here_ = Answer::error(command_void()).take_encoded();
-    return {};
   }
   if (command->kind == CommandKind::set_version && Answer::kind_of(outcome->answer) != Answer::Kind::error) {
     if (base::Status fits = versions_.check(*command, false); !fits) return fits;

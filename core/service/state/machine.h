@@ -8,7 +8,7 @@
 // Invariants between two entries (invariants.h has those of the rows):
 //   - No transaction is open.
 //   - The applied state depends only on the committed entries, and on the amendments of those below feature level 23.
-//   - An outcome takes effect only on the state from which it was computed. Any other entry of a service is *void*, and changes nothing.
+//   - Every member applies every outcome. Behind the switch to outcomes, a command without one is *void*, and changes nothing.
 #pragma once
 
 #include <cstdint>

@@ -1,8 +1,8 @@
 #include "core/service/state/outcome_applier.h"
 
+#include <algorithm>
 #include <string>
 
-#include "core/base/assert.h"
 #include "core/base/hash.h"
 #include "io/work_list.h"
 #include "lockstep/encoding.h"
@@ -11,8 +11,7 @@ namespace service::inline lockstep_internal {
 
 base::Status OutcomeApplier::apply(Store& store, const LoggedOutcome& outcome, bool is_from_leader) {
   Header& header = store.header();
-  ASSERT(header.write_count == outcome.based_on);
-  header.write_count += outcome.write_count;
+  header.write_count = std::max(header.write_count, outcome.based_on) + outcome.write_count;
   if (!outcome.header.empty()) {
     const std::optional<Header> decided = decode_header(outcome.header);
     if (!decided) return schema_.foreign_command();

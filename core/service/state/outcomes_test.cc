@@ -7,7 +7,10 @@
 #include <string>
 #include <vector>
 
+#include "core/api/upgrade.pb.h"
+#include "core/node/cluster/finalization.h"
 #include "core/node/level_list.h"
+#include "core/service/state/slow_handlers.h"
 #include "core/service/testing/test_script.h"
 #include "io/work_list.h"
 
@@ -102,6 +105,19 @@ TEST_CASE("a notification from another build wakes a waiting call") {
   CHECK_EQ(cluster.outcome(*call), "1");
 }
 
+TEST_CASE("a write with too many notifications for its entry wakes every waiting call") {
+  ScriptCluster cluster(1);
+  cluster.set_custom([](Script& script, lockstep::Write& at) {
+    for (int i = 0; i < 2000; ++i) at.notify(script.has_row, std::string(1000, 'x') + std::to_string(i));
+    return "";
+  });
+  cluster.start();
+  const auto call = cluster.begin_write(0, "take a");
+  cluster.sim.run_for(1s);
+  CHECK_EQ(cluster.write(0, "put a 1 custom"), "");
+  CHECK_EQ(cluster.outcome(*call), "1");
+}
+
 TEST_CASE("a write or a timer whose entry would be too large fails alone") {
   ScriptCluster cluster(1);
   cluster[0].options.limits.entry_bytes_max = 5000;
@@ -136,6 +152,20 @@ TEST_CASE("on five members, a slow handler costs each member at most one electio
     cluster.sim.run_for(5s);
   }
   CHECK_LE(cluster.status(0).raftterm(), first_term + 6);
+}
+
+TEST_CASE("fast runs soon clear a handler that was slow once, but not one that was slow twice") {
+  for (const int slow_count : {1, 2}) {
+    SlowHandlers handlers(1s);
+    base::Instant now;
+    for (int i = 0; i < slow_count; ++i, now = now + 3s) handlers.note("Put", now, now + 3s);
+    now = now + 1min;
+    CHECK(handlers.pause_for("Put") == 6s);
+    for (int i = 0; i < 12; ++i, now = now + 1s) handlers.note("Put", now, now);
+    CHECK_EQ(handlers.is_empty(), slow_count == 1);
+    handlers.note("Put", now + 10min, now + 10min);
+    CHECK(handlers.is_empty());
+  }
 }
 
 TEST_CASE("a write to a table that the stored schema lacks fails") {
@@ -175,6 +205,38 @@ TEST_CASE("the feature level does not rise to 23 while the members' states diffe
     cluster.sim.run_for(30s);
     CHECK(cluster.has_metric(0, diverges ? "lockstep_feature_level 22" : "lockstep_feature_level 23"));
   }
+}
+
+TEST_CASE("a leader that has diverged just before the switch loses no write behind it") {
+  ScriptCluster cluster(3);
+  // Only the leader gets a timer, whose run raises its count of writes.
+  std::size_t leader = 0;
+  set_custom_by_member(cluster, [&leader](std::size_t member, Script& script, lockstep::Write& at) {
+    if (member == leader) script.timers.set("odd", at.now);
+    return "";
+  });
+  for (const auto& member : cluster.members) member->run_at(node::Level::release_0_6);
+  cluster.start();
+  for (const auto& member : cluster.members) {
+    member->crash();
+    member->run_at(node::Level::release_0_7);
+    member->options.config.finalizes_manually = true;
+    member->start();
+  }
+  cluster.sim.run_for(30s);
+  leader = cluster.leader();
+  cluster.write(leader, "custom");
+  cluster.sim.run_for(50ms);
+  lockstep::UpgradeStatusRequest of_all;
+  of_all.set_lists_members(true);
+  const lockstep::FinalizeRequest request =
+      node::finalize_request(*cluster.call<lockstep::UpgradeStatus>(leader, "/lockstep.Upgrades/Status", of_all));
+  REQUIRE(static_cast<bool>(cluster.call<lockstep::UpgradeStatus>(leader, "/lockstep.Upgrades/Finalize", request)));
+  CHECK_EQ(cluster.write((leader + 1) % 3, "add"), "1");
+  CHECK_EQ(cluster.write(leader, "add"), "2");
+  cluster.sim.run_for(60s);
+  CHECK(cluster[(leader + 1) % 3].has_logged("computed on another state"));
+  CHECK_EQ(cluster.write(leader, "add"), "3");
 }
 
 }  // namespace

@@ -129,10 +129,12 @@ bool Scheduler::must_end_tick(const Deadline& next) const {
 base::Status Scheduler::tick(EntryContext& entry) {
   const Schema& schema = state_.schema();
   const lockstep::Time now = state_.header().now;
+  const bool may_cut = entry.place == RunPlace::before_log;
+  const base::Instant began = may_cut ? world_.clock.moment() : base::Instant();
   for (entry.step = 0; entry.step < entry.command.number; ++entry.step) {
     const std::optional<Deadline> due = next(entry.command.name != kTickWithoutGrowth, nullptr, &entry);
     if (!due || due->at > now) break;
-    entry.is_cut_short = entry.place == RunPlace::before_log && entry.step > 0 && must_end_tick(*due);
+    entry.is_cut_short = may_cut && entry.step > 0 && (must_end_tick(*due) || world_.clock.moment() - began >= io::kTurnMax);
     if (entry.is_cut_short) break;
     const base::Duration spent_before = world_.loop.budget().spent();
     entry.rows.remove(*due);

@@ -29,9 +29,12 @@ class SlowHandlers {
   // The handler has run from `began` until `ended`.
   void note(std::string_view handler, base::Instant began, base::Instant ended) {
     const auto found = handlers_.find(handler);
-    const bool is_remembered = found != handlers_.end() && ended < found->second.at + kMemory;
+    const bool is_remembered = found != handlers_.end() && ended < found->second.forgotten_at;
     if (ended - began >= slow_from_) {
-      handlers_[std::string(handler)] = {std::max(ended - began, is_remembered ? found->second.time : base::Duration()), ended};
+      const base::Duration time = std::max(ended - began, is_remembered ? found->second.time : base::Duration());
+      handlers_[std::string(handler)] = {time, ended + kMemory, is_remembered};
+    } else if (is_remembered && !found->second.is_repeated) {
+      found->second.forgotten_at = std::min(found->second.forgotten_at, ended + kDoubt);
     } else if (found != handlers_.end() && !is_remembered) {
       handlers_.erase(found);
     }
@@ -42,10 +45,13 @@ class SlowHandlers {
   static constexpr base::Duration kTimeMax = std::chrono::minutes(1);
   // After this time, one fast run clears the handler. Until then a slow request may still be on its way from leader to leader.
   static constexpr base::Duration kMemory = std::chrono::minutes(10);
+  // A single slow run may have been a stall of the machine, and a pause delays failover. So this much time of fast runs clears it.
+  static constexpr base::Duration kDoubt = std::chrono::seconds(10);
 
   struct SlowRun {
     base::Duration time{};
-    base::Instant at;
+    base::Instant forgotten_at;
+    bool is_repeated = false;
   };
 
   const base::Duration slow_from_;

@@ -321,7 +321,7 @@ class ServiceTest(PodsTest):
         self.check_recovers_from_a_hang()
 
     def test_control_without_the_handler_timeout_the_kubelet_kills_a_hanging_member(self) -> None:
-        self.deploy(re.sub(r'.*- --handler-timeout=.*\n', '', self.manifests), FAULTY_BUGS='null hang')
+        self.deploy(re.sub(r'--handler-timeout=.*', '--handler-timeout=0', self.manifests), FAULTY_BUGS='null hang')
         with self.assertRaisesRegex(AssertionError, 'had to be killed'):
             self.check_recovers_from_a_hang()
 

@@ -297,6 +297,7 @@ void Replay::take_result(const ::service::Command& command) {
 
 // Only the leader knows its room, but a write that adds nothing needs none.
 void Replay::check_refusal_for_room(const ::service::Command& command) {
+  if (command.payload.empty()) return;  // the log omits a large request
   const Execution execution = reference_.trial(effect_.call);
   const bool stores_much = command.key || (command.session != 0 && execution.answer.response.size() > 4096);
   if (execution.added_bytes <= 0 && !stores_much) effect_.problem = "refuses a write for lack of room, although that adds nothing";
