@@ -13,15 +13,6 @@
 
 namespace replica::inline lockstep_internal {
 
-namespace {
-
-// Nothing is evaluated for a short time, in which the followers hear from this leader.
-void let_messages_leave(Driver& driver, io::Timer& timer) {
-  driver.world.clock.arm(timer, driver.world.clock.moment() + driver.options.tick_interval / 20);
-}
-
-}  // namespace
-
 // The gate has counted the commands, but their entries may be much larger.
 std::uint64_t Evaluation::room_bytes() const {
   const std::uint64_t kept_bytes_max = driver_.options.kept_bytes_max;
@@ -44,10 +35,11 @@ Rate Evaluation::append_slice(const Rate& allowance) {
   raft::Propose batch{.items = {}, .is_admitted = true};
   Rate appended{0, 0};
   base::Result<Evaluator::Verdict> verdict;
-  has_held_commands_ = false;
+  has_held_commands_ = is_cut_short_ = false;
   const auto choose = [&](std::string_view proposed) {
     const bool is_full = appended.entries >= entries_max || appended.bytes >= bytes_max;
     if (appended.entries > 0 && (is_full || slice.is_over() || has_taken(io::kTurnMax))) {
+      is_cut_short_ = true;
       driver_.hurry();
       return Choice::stop;
     }
@@ -80,14 +72,18 @@ Rate Evaluation::append_slice(const Rate& allowance) {
   if (driver_.is_stopped()) return appended;
   if (!verdict) driver_.on_store_failed(verdict.error());
   else if (verdict->kind == Kind::pause) announce(verdict->pause);
-  else if (has_taken(driver_.options.tick_interval)) let_messages_leave(driver_, announcing_);
+  else if (has_taken(driver_.options.tick_interval)) let_messages_leave();
   return appended;
 }
 
 void Evaluation::announce(base::Duration pause) {
   const base::Duration tick = driver_.options.tick_interval;
   driver_.step(raft::AnnouncePause{static_cast<std::uint32_t>(pause / tick + 1)});
-  if (!driver_.is_stopped()) let_messages_leave(driver_, announcing_);
+  if (!driver_.is_stopped()) let_messages_leave();
+}
+
+void Evaluation::let_messages_leave() {
+  driver_.world.clock.arm(announcing_, driver_.world.clock.moment() + driver_.options.tick_interval / 20);
 }
 
 void Evaluation::on_tick() {

@@ -28,6 +28,8 @@ class Evaluation {
   Rate append_slice(const Rate& allowance);
   // The last slice has left commands that the next applied entry may release.
   bool has_held_commands() const { return has_held_commands_; }
+  // The last slice has ended before the queue did. The rest has waited for its group commit already.
+  bool is_cut_short() const { return is_cut_short_; }
 
   void on_tick();
   void stop() { announcing_.disarm(); }
@@ -35,11 +37,14 @@ class Evaluation {
  private:
   std::uint64_t room_bytes() const;
   void announce(base::Duration pause);
+  // Nothing is evaluated for a short time, in which the followers hear from this leader.
+  void let_messages_leave();
 
   Driver& driver_;
   Evaluator& evaluator_;
   Proposals& proposals_;
   bool has_held_commands_ = false;
+  bool is_cut_short_ = false;
   bool has_needed_pause_ = false;  // since the last tick
   io::Timer announcing_{[this] { driver_.wake(); }};
 };

@@ -111,7 +111,7 @@ void Proposals::add(const raft::ForwardedProposal& proposal) {
   }
 }
 
-void Proposals::forget_forwarded() {
+void Proposals::pass_on_forwarded() {
   if (forwarded_count_ == 0) return;
   raft::ForwardedProposal left;
   for (QueuedCommand& one : queued_) {

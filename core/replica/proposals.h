@@ -81,7 +81,7 @@ class Proposals {
   // Commands of others, which wait here among those of this member, who leads: their proposers wait elsewhere.
   void add(const raft::ForwardedProposal& proposal);
   // This member leads no more: they wait for the next leader, as those below do.
-  void forget_forwarded();
+  void pass_on_forwarded();
 
   // Commands of others, for the next leader: what was sent to this member while it led and handed over. Whoever waits for them has a
   // limit of its own, so they are kept for `ticks_max` and no longer.

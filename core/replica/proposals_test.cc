@@ -133,12 +133,13 @@ TEST_CASE("commands of others wait in the same queue, until this member leads no
   const Proposals::Batch two = f.proposals.next_batch(1'000'000, 2);
   REQUIRE_EQ(two.propose.items.size(), 2);
   CHECK_EQ(*two.propose.items[1].data, "second");
-  f.proposals.forget_forwarded();
+  f.proposals.pass_on_forwarded();
+  CHECK_EQ(*f.proposals.take_passed_on().items.at(0).data, "second");
   CHECK_EQ(f.proposals.entry_count(), 2);
   CHECK_EQ(ProposalsFixture::commands(f.proposals.next_batch(1'000'000)), std::vector<std::string>{"first", "third"});
   f.proposals.abandon(last);
   CHECK_EQ(ProposalsFixture::commands(f.proposals.next_batch(1'000'000)), std::vector<std::string>{"first"});
-  f.proposals.forget_forwarded();
+  f.proposals.pass_on_forwarded();
   CHECK_EQ(f.proposals.entry_count(), 1);
 }
 

@@ -131,6 +131,7 @@ bool Proposer::waits_for_group_commit() {
   const raft::Raft& raft = driver_.raft();
   if (!driver_.leads() || driver_.options.group_commit_interval == base::Duration()) return false;
   if (is_refused_ || driver_.is_fenced() || is_throttled() || raft.is_handing_over()) return false;  // they wait for something else
+  if (evaluation_ && evaluation_->is_cut_short()) return false;
   GroupCommit::Load load = held_load();
   load.uncommitted_entries = raft.log().last().index.since(raft.committed());
   load.queued_entries += proposals_.entry_count();

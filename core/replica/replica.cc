@@ -194,7 +194,7 @@ void Replica::on_tick() {
   watch_heartbeats();
   snapshots_.report_failed();
   driver_.step(raft::Tick{election_jitter_ticks()});
-  if (!driver_.leads()) proposer_.proposals().forget_forwarded();
+  if (!driver_.leads()) proposer_.proposals().pass_on_forwarded();
   proposer_.set_rate(snapshots_.look_after_recipients());
   snapshots_.truncate_log();
   snapshots_.withhold_entries_without_outcome();

@@ -226,17 +226,18 @@ TEST_CASE("a leader that has diverged just before the switch loses no write behi
   cluster.sim.run_for(30s);
   leader = cluster.leader();
   cluster.write(leader, "custom");
-  cluster.sim.run_for(50ms);
+  cluster.sim.run_for(500ms);
   lockstep::UpgradeStatusRequest of_all;
   of_all.set_lists_members(true);
   const lockstep::FinalizeRequest request =
       node::finalize_request(*cluster.call<lockstep::UpgradeStatus>(leader, "/lockstep.Upgrades/Status", of_all));
   REQUIRE(static_cast<bool>(cluster.call<lockstep::UpgradeStatus>(leader, "/lockstep.Upgrades/Finalize", request)));
   CHECK_EQ(cluster.write((leader + 1) % 3, "add"), "1");
-  CHECK_EQ(cluster.write(leader, "add"), "2");
-  cluster.sim.run_for(60s);
+  CHECK(cluster.has_metric(leader, "lockstep_feature_level 23"));
+  CHECK_EQ(cluster.write(leader, "put a 1 add"), "2");
+  cluster.sim.run_for(20s);
   CHECK(cluster[(leader + 1) % 3].has_logged("computed on another state"));
-  CHECK_EQ(cluster.write(leader, "add"), "3");
+  CHECK_EQ(cluster.read((leader + 1) % 3), "a=1 ");
 }
 
 }  // namespace
