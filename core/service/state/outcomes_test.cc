@@ -221,9 +221,10 @@ TEST_CASE("a leader that has diverged just before the switch loses no write behi
     member->crash();
     member->run_at(node::Level::release_0_7);
     member->options.config.finalizes_manually = true;
+    member->options.tuning.state_check_interval = 60s;
     member->start();
   }
-  cluster.sim.run_for(30s);
+  cluster.sim.run_for(130s);  // the next comparison comes after the switch
   leader = cluster.leader();
   cluster.write(leader, "custom");
   cluster.sim.run_for(500ms);
@@ -232,10 +233,11 @@ TEST_CASE("a leader that has diverged just before the switch loses no write behi
   const lockstep::FinalizeRequest request =
       node::finalize_request(*cluster.call<lockstep::UpgradeStatus>(leader, "/lockstep.Upgrades/Status", of_all));
   REQUIRE(static_cast<bool>(cluster.call<lockstep::UpgradeStatus>(leader, "/lockstep.Upgrades/Finalize", request)));
-  CHECK_EQ(cluster.write((leader + 1) % 3, "add"), "1");
+  cluster.sim.run_for(10s);
   CHECK(cluster.has_metric(leader, "lockstep_feature_level 23"));
+  CHECK_EQ(cluster.write((leader + 1) % 3, "add"), "1");
   CHECK_EQ(cluster.write(leader, "put a 1 add"), "2");
-  cluster.sim.run_for(20s);
+  cluster.sim.run_for(1s);
   CHECK(cluster[(leader + 1) % 3].has_logged("computed on another state"));
   CHECK_EQ(cluster.read((leader + 1) % 3), "a=1 ");
 }
