@@ -41,7 +41,8 @@ class Clock {
   virtual ~Clock() = default;
   virtual base::Instant now() const = 0;        // monotonic; starts near zero
   virtual base::WallTime wall_now() const = 0;  // may jump; for display and token expiry only
-  // By the clock as it goes on within the turn, for measures (measures.h) and to find slow handlers. Nothing else depends on it.
+  // By the clock as it goes on within the turn: for measures (measures.h), and to time a service's handlers, whose cost no budget knows.
+  // It may end a slice or a tick early, but no result depends on it.
   virtual base::Instant moment() const { return now(); }
 
   // Fires once, on a later turn, not before `at`; among equal instants in the order of arming.

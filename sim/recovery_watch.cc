@@ -101,8 +101,9 @@ void RecoveryWatch::on_probe(std::uint32_t member, base::Mark probe) {
   // The member asks its peers again within this time.
   if (probe == base::Mark::service_state_too_old && course_.findings.exempt(Exemption::hindered_by_old_state))
     hindrances_.hinder_member(member, now() + 2 * rules_.election_timeout);
-  if (is_transfer || probe == base::Mark::proposal_passed_on || probe == base::Mark::proposal_beyond_uncommitted)
-    group_commit_.on_refused(member, now());
+  const bool is_refusal = probe == base::Mark::proposal_passed_on || probe == base::Mark::proposal_beyond_uncommitted ||
+                          probe == base::Mark::service_waits_for_heartbeats;
+  if (is_transfer || is_refusal) group_commit_.on_refused(member, now());
   if (probe == base::Mark::service_barrier_holds) group_commit_.on_held(member);
   needless_.on_probe(member, probe, now());
   if (probe == base::Mark::gate_kept) steady_.on_log_full(member, now());

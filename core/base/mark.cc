@@ -164,6 +164,7 @@ Described describe(Mark mark) {
     case Mark::service_wait_after_trial: return {"service_wait_after_trial", service};
     case Mark::service_tick_abandoned: return {"service_tick_abandoned", service};
     case Mark::service_barrier_holds: return {"service_barrier_holds", service};
+    case Mark::service_waits_for_heartbeats: return {"service_waits_for_heartbeats", service};
     case Mark::service_reads_pending: return {"service_reads_pending", service};
     case Mark::service_pending_dropped: return {"service_pending_dropped", service};
     case Mark::service_state_too_old: return {"service_state_too_old", service};

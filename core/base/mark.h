@@ -200,6 +200,7 @@ enum class Mark : std::uint8_t {
   service_wait_after_trial,     // a call passed its trial, but had to wait when it was applied
   service_tick_abandoned,       // the leader changed while a tick was proposed
   service_barrier_holds,        // a leader held a command back, because it could not evaluate it yet
+  service_waits_for_heartbeats,  // a leader evaluated nothing for a moment, before or after a slow handler
   service_reads_pending,        // a leader evaluated a command on outcomes that were not applied yet
   service_pending_dropped,      // another leader's entry or a snapshot took the place of a pending outcome
   service_state_too_old,        // a member requested a snapshot because its state is below its build's oldest version

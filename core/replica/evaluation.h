@@ -22,15 +22,16 @@ class Evaluation {
   // All references outlive it.
   Evaluation(Driver& driver, Evaluator& evaluator, Proposals& proposals) : driver_(driver), evaluator_(evaluator), proposals_(proposals) {}
 
-  // Whether a slice could append anything now. If not, the end of that wait wakes the replica.
-  bool may_append() const { return room_bytes() > 0 && !announcing_.is_armed(); }
-  // Evaluates commands for one slice, within `allowance`, and returns how much it has appended. Requires: may_append().
+  // Appends commands for one slice, within `allowance`, and returns how much it has appended. Requires: has_commands() && may_append().
   Rate append_slice(const Rate& allowance);
-  // The last slice has left commands that the next applied entry may release.
-  bool has_held_commands() const { return has_held_commands_; }
+  bool has_commands() const { return !proposals_.are_all_held() || (may_release_ && proposals_.has_held()); }
+  // Whether a slice could append anything now. If not, it reports the reason, and the end of that wait wakes the replica.
+  bool may_append() const;
   // The last slice has ended before the queue did. The rest has waited for its group commit already.
   bool is_cut_short() const { return is_cut_short_; }
 
+  // After each of these, the evaluator gets the commands that it has held again.
+  void on_applied();
   void on_tick();
   void stop() { announcing_.disarm(); }
 
@@ -43,7 +44,8 @@ class Evaluation {
   Driver& driver_;
   Evaluator& evaluator_;
   Proposals& proposals_;
-  bool has_held_commands_ = false;
+  bool may_release_ = false;   // an entry was applied, or a tick has passed, since the held commands were last offered
+  bool is_searching_ = false;  // the last slice has only held commands, and has not reached the end of the queue
   bool is_cut_short_ = false;
   bool has_needed_pause_ = false;  // since the last tick
   io::Timer announcing_{[this] { driver_.wake(); }};

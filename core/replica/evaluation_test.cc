@@ -35,6 +35,7 @@ class EvaluatingMachine final : public FileMachine, private Evaluator {
   bool is_holding = false;  // the commands that begin with `h`
   bool has_switched = true;
   int evaluation_count = 0;
+  int hold_count = 0;
 
  private:
   Evaluator* evaluator() override { return this; }
@@ -44,7 +45,10 @@ class EvaluatingMachine final : public FileMachine, private Evaluator {
   base::Result<Verdict> evaluate(const Command& command, base::Duration allowed_pause, std::string& record) override {
     REQUIRE(lacks_outcome(command.bytes));
     if (command.bytes == "harmful") return Verdict{Verdict::Kind::drop};
-    if (is_holding && command.bytes.starts_with('h')) return Verdict{Verdict::Kind::hold};
+    if (is_holding && command.bytes.starts_with('h')) {
+      ++hold_count;
+      return Verdict{Verdict::Kind::hold};
+    }
     const base::Duration pause = command.bytes == "slow" ? 6s : 0s;
     if (allowed_pause < pause) return Verdict{Verdict::Kind::pause, pause};
     ++evaluation_count;
@@ -180,6 +184,34 @@ TEST_CASE("held commands keep their order, and others pass them") {
   cluster.check_all_have("a b h1 h2 ");
 }
 
+TEST_CASE("a held command is offered again only after a tick or an applied entry") {
+  EvaluatingCluster cluster;
+  EvaluatingMember& leader = cluster.leader();
+  leader.machine.is_holding = true;
+  for (int i = 0; i < 100; ++i) {
+    cluster.propose(leader, "h");
+    cluster.run_for(1ms);
+  }
+  CHECK_GE(leader.machine.hold_count, 100);
+  CHECK_LE(leader.machine.hold_count, 200);
+}
+
+TEST_CASE("a leader searches many held commands in slices, and finds the one that may pass them") {
+  constexpr int kHeldCount = 50'000;
+  EvaluatingCluster cluster;
+  EvaluatingMember& leader = cluster.leader();
+  leader.machine.is_holding = true;
+  for (int i = 0; i < kHeldCount; ++i) cluster.propose(leader, "h");
+  cluster.propose(leader, "a");
+  const io::Budget& budget = leader.node.world().loop.budget();
+  for (int i = 0; i < 1000; ++i) {
+    cluster.run_for(1ms);
+    REQUIRE_LT(budget.spent(), io::kTurnMax);
+  }
+  CHECK_GE(leader.machine.hold_count, kHeldCount);
+  cluster.check_all_have("a ");
+}
+
 TEST_CASE("held commands of other members have a limit, and leave room for the leader's own") {
   Options options;
   options.kept_bytes_max = 100'000;
@@ -273,6 +305,32 @@ TEST_CASE("followers allow an announced pause, and the usual timeout returns aft
   cluster.cut_off = {cluster.leader().id};
   cluster.run_for(4s);
   CHECK_GT(cluster.leader().replica.status().term, later);
+}
+
+TEST_CASE("a vote request from the leader itself ends its announced pause") {
+  EvaluatingCluster cluster;
+  EvaluatingMember& leader = cluster.leader();
+  EvaluatingMember& follower = cluster.follower();
+  cluster.propose(leader, "slow");
+  cluster.run_for(20ms);
+  cluster.cut_off = {leader.id};
+  cluster.run_for(2s);
+  REQUIRE(follower.replica.status().is_led);
+
+  const Status own = leader.replica.status();
+  follower.listener->on_message(leader.id, raft::VoteRequest{.term = own.term.next(), .is_pre_vote = true, .last = {own.term, own.last}});
+  cluster.run_for(1ms);
+  CHECK_FALSE(follower.replica.status().is_led);
+}
+
+TEST_CASE("a leader that holds commands back keeps its role while its store is healthy") {
+  EvaluatingCluster cluster;
+  EvaluatingMember& leader = cluster.leader();
+  leader.machine.is_holding = true;
+  cluster.propose(leader, "a");
+  cluster.propose(leader, "h");
+  cluster.run_for(10s);
+  CHECK_EQ(cluster.leader().id, leader.id);
 }
 
 TEST_CASE("after the switch to outcomes, a member that lacks an earlier entry is offered a snapshot") {

@@ -90,13 +90,15 @@ void Proposals::drop(const Batch& batch) {
 }
 
 void Proposals::offer(const std::function<Choice(std::string_view record)>& choose) {
-  auto next = queued_.begin();
+  const auto first = std::ranges::upper_bound(queued_, held_through_, {}, &QueuedCommand::request_id);
+  auto next = first;
   for (; next != queued_.end(); ++next) {
-    const Choice choice = next->record != nullptr ? choose(*next->record) : Choice::leave;
+    const Choice choice = next->record != nullptr ? choose(*next->record) : Choice::take;
     if (choice == Choice::stop) break;
     if (choice == Choice::take) release(*next);
+    else held_through_ = next->request_id;
   }
-  queued_.erase(std::remove_if(queued_.begin(), next, [](const QueuedCommand& one) { return one.record == nullptr; }), next);
+  queued_.erase(std::remove_if(first, next, [](const QueuedCommand& one) { return one.record == nullptr; }), next);
 }
 
 void Proposals::add(const raft::ForwardedProposal& proposal) {

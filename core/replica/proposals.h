@@ -74,9 +74,12 @@ class Proposals {
   Batch next_batch(std::uint64_t bytes_max, std::uint64_t entries_max = std::numeric_limits<std::uint64_t>::max()) const;
   // Raft has taken it.
   void drop(const Batch& batch);
-  // Shows each queued record to `choose`, in order, which must not call this class. Those that it takes leave the queue.
-  enum class Choice : std::uint8_t { take, leave, stop };
+  // Shows the queued records to `choose` in order, which must not call this class. It skips those that are held, until release_held().
+  enum class Choice : std::uint8_t { take, hold, stop };
   void offer(const std::function<Choice(std::string_view record)>& choose);
+  void release_held() { held_through_ = 0; }
+  bool has_held() const { return !queued_.empty() && queued_.front().request_id <= held_through_; }
+  bool are_all_held() const { return queued_.empty() || queued_.back().request_id <= held_through_; }
 
   // Commands of others, which wait here among those of this member, who leads: their proposers wait elsewhere.
   void add(const raft::ForwardedProposal& proposal);
@@ -119,6 +122,7 @@ class Proposals {
   std::vector<QueuedCommand> queued_;           // by request id: of this turn, or until there is a leader that takes them
   std::uint64_t queued_count_ = 0;              // of those that are not abandoned
   std::uint64_t queued_bytes_ = 0;              // of their records
+  std::uint64_t held_through_ = 0;              // the request id of the last one that is held; so are all before it
   std::uint64_t forwarded_count_ = 0;
   std::uint64_t forwarded_bytes_ = 0;
   raft::Propose passed_on_;

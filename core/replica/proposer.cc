@@ -23,6 +23,7 @@ void Proposer::check_invariants() const {
 
 void Proposer::note_role() {
   if (driver_.leads()) led_term_ = driver_.raft().term();
+  else proposals_.release_held();
 }
 
 void Proposer::begin_tick() {
@@ -38,7 +39,7 @@ void Proposer::stop() {
 
 // --- this member's proposals ------------------------------------------------------------------------
 
-base::Status Proposer::gate(std::uint64_t unapplied_entries_max) const {
+base::Status Proposer::gate(std::uint64_t unapplied_entries_max, bool is_forwarded) const {
   if (!driver_.is_running() || driver_.is_fenced()) return base::fail(base::Code::unavailable, "the member is not running");
   // As in etcd (behaviour reference §9), the cluster must not commit faster than this member applies.
   const std::uint64_t unapplied = driver_.raft().committed().since(applier_.applied().index);
@@ -50,8 +51,9 @@ base::Status Proposer::gate(std::uint64_t unapplied_entries_max) const {
     return base::fail(base::Code::overloaded, "writes are throttled until a lagging member catches up, and the queue is full");
   }
   // An evaluator may hold forwarded commands until one of this member's own is applied, so they must not keep that one out.
-  const std::uint64_t queued_count = proposals_.entry_count() - (evaluation_ ? proposals_.forwarded_count() : 0);
-  const std::uint64_t queued_bytes = proposals_.size_bytes() - (evaluation_ ? proposals_.forwarded_bytes() : 0);
+  const bool passes_forwarded = !is_forwarded && proposals_.has_held();
+  const std::uint64_t queued_count = proposals_.entry_count() - (passes_forwarded ? proposals_.forwarded_count() : 0);
+  const std::uint64_t queued_bytes = proposals_.size_bytes() - (passes_forwarded ? proposals_.forwarded_bytes() : 0);
   const raft::Log& log = driver_.raft().log();
   if (log.entry_count() + queued_count >= driver_.options.kept_entries_max ||
       log.size_bytes() + queued_bytes >= driver_.options.kept_bytes_max) {
@@ -112,12 +114,7 @@ bool Proposer::pass_on(const raft::ForwardedProposal& proposal) {
 bool Proposer::slow_down(const raft::ForwardedProposal& proposal) {
   const bool is_queueing = evaluation_ || is_throttled() || is_refused_;
   if (!is_queueing || !driver_.leads() || proposal.term != driver_.raft().term()) return false;
-  // The senders' gates do not see this queue. Their clients time out, as if the network had lost the proposal.
-  const bool holds_many =
-      evaluation_ && evaluation_->has_held_commands() && proposals_.forwarded_count() >= driver_.options.kept_entries_max;
-  const bool is_full = holds_many || (evaluation_ && proposals_.forwarded_bytes() >= driver_.options.kept_bytes_max);
-  if (is_full) driver_.world.observer.reached(base::Mark::gate_kept);
-  else proposals_.add(proposal);
+  proposals_.add(proposal);
   return true;
 }
 
@@ -186,11 +183,9 @@ bool Proposer::propose_queued(const Rate& allowance) {
 }
 
 void Proposer::evaluate_queued() {
-  const bool is_handing_over = driver_.raft().is_handing_over();
-  if (proposals_.has_passed_on() && !is_handing_over) proposals_.add({driver_.raft().term(), proposals_.take_passed_on().items});
-  if (proposals_.is_queue_empty()) return;
-  if (is_handing_over) return driver_.world.observer.reached(base::Mark::proposal_while_handing_over);
-  if (!evaluation_->may_append()) return driver_.world.observer.reached(base::Mark::proposal_beyond_uncommitted);
+  const raft::Raft& raft = driver_.raft();
+  if (proposals_.has_passed_on() && !raft.is_handing_over()) proposals_.add({raft.term(), proposals_.take_passed_on().items});
+  if (!evaluation_->has_commands() || !evaluation_->may_append()) return;
   const Rate allowance = take_allowance();
   if (allowance.entries == 0) return;
   const Rate appended = evaluation_->append_slice(allowance);
@@ -198,7 +193,7 @@ void Proposer::evaluate_queued() {
 }
 
 void Proposer::on_applied() {
-  if (evaluation_ && evaluation_->has_held_commands() && driver_.leads()) driver_.hurry();
+  if (evaluation_) evaluation_->on_applied();
 }
 
 }  // namespace replica

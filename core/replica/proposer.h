@@ -44,11 +44,13 @@ class Proposer {
   const Proposals& proposals() const { return proposals_; }
 
   // As in Replica.
-  base::Status gate() const { return gate(driver_.options.unapplied_entries_max); }
-  base::Status gate_for(std::uint64_t connection) const { return gate(proposals_.places_open_to(connection)); }
+  base::Status gate() const { return gate(driver_.options.unapplied_entries_max, false); }
+  base::Status gate_for(std::uint64_t connection) const { return gate(proposals_.places_open_to(connection), false); }
   base::Status propose(std::string_view command, std::string_view user, std::uint64_t auth_revision, Proposal& proposal);
 
   // --- proposals of other members ---
+  // If not, the proposal is dropped, as if the network had lost it.
+  bool has_room_for_forwarded() const { return gate(proposals_.places_open_to(0), true).has_value(); }
   // Takes the proposal and returns true if it waits for a group commit. It is then as if it were still in the network, so a change of
   // leader needs no special case.
   bool hold(base::MemberId from, raft::ForwardedProposal& proposal);
@@ -84,7 +86,7 @@ class Proposer {
   void check_invariants() const;
 
  private:
-  base::Status gate(std::uint64_t unapplied_entries_max) const;
+  base::Status gate(std::uint64_t unapplied_entries_max, bool is_forwarded) const;
   GroupCommit::Load held_load() const;
   bool pass_on(const raft::ForwardedProposal& proposal);
   bool slow_down(const raft::ForwardedProposal& proposal);

@@ -154,6 +154,7 @@ void Replica::on_end_of_turn() {
   if (!is_running()) return;
   snapshots_.take_arrived();
   if (is_fenced()) repairer_.on_fenced_turn();
+  else snapshots_.withhold_entries_without_outcome();
   if (!proposer_.waits_for_group_commit()) {
     release_forwards();
     if (driver_.is_stopped()) return;
@@ -197,7 +198,6 @@ void Replica::on_tick() {
   if (!driver_.leads()) proposer_.proposals().pass_on_forwarded();
   proposer_.set_rate(snapshots_.look_after_recipients());
   snapshots_.truncate_log();
-  snapshots_.withhold_entries_without_outcome();
   repairer_.drop_damaged_entries();
   repeat_reads();
   watch_disk();
@@ -240,8 +240,9 @@ void Replica::watch_disk() {
   // snapshot that one of them waits for.
   const bool store_is_behind = applier_.durable().applied < raft().committed() && !applier_.is_held();
   // An evaluator holds commands back long before the gate closes.
-  const bool is_holding = driver_.machine.evaluator() != nullptr && !proposer_.proposals().is_queue_empty();
-  const bool is_refusing = store_is_behind && (!gate() || is_holding) && !proposer_.is_throttled();
+  const bool is_refusing = store_is_behind && (!gate() || proposer_.proposals().has_held()) && !proposer_.is_throttled();
+  // A healthy store would otherwise wait for its next checkpoint, and look stalled.
+  if (is_refusing && proposer_.proposals().has_held()) driver_.machine.want_durable();
   if (disk_watch_.tick(driver_.writer().write_under_way(), is_refusing, applier_.durable())) return;
   const base::MemberId to = successor();
   if (to == base::MemberId::none) return;  // somebody may answer by the next tick
@@ -317,7 +318,7 @@ void Replica::receive(base::MemberId from, raft::Message message) {
   if (!is_running()) return;
   if (is_fenced() && ignore_when_fenced(message)) return driver_.wake();
   auto* const proposal = std::get_if<raft::ForwardedProposal>(&message);
-  if (proposal != nullptr ? !gate_for(0).has_value() : !applier_.has_room_for(message)) {
+  if (proposal != nullptr ? !proposer_.has_room_for_forwarded() : !applier_.has_room_for(message)) {
     world_.observer.reached(base::Mark::append_without_room);
     return driver_.machine.want_durable();  // it may not know that the log waits for it
   }

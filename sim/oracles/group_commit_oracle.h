@@ -29,7 +29,8 @@ class GroupCommitOracle {
   void on_event(std::uint32_t member, const io::Event& event, base::Duration now);
   // Call it for each member after every turn of any machine. The member cannot begin its next turn before `busy_until`.
   void after_turn(std::uint32_t member, base::Duration busy_until, base::Duration now);
-  // The leader takes no proposals, because it hands over or has too many uncommitted entries. It tries its queue again at its next tick.
+  // The leader takes no proposals, because it hands over, has too many uncommitted entries, or lets its heartbeats leave before a slow
+  // handler. It tries its queue again by its next tick.
   void on_refused(std::uint32_t member, base::Duration now) { members_[member].refuses_until = now + 2 * rules_.heartbeat_interval; }
   // A service's barrier holds the waiting proposals back. Their time begins again when the leader applies an entry.
   void on_held(std::uint32_t member);

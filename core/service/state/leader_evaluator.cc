@@ -64,7 +64,10 @@ base::Result<replica::Evaluator::Verdict> LeaderEvaluator::evaluate(const replic
   if (!pending.is_empty()) world_.observer.reached(base::Mark::service_reads_pending);
   const State::Evaluation evaluation(machine_.state());
   const base::Duration pause = executor_.pause_for(*command);
-  if (pause > allowed_pause) return Verdict{Verdict::Kind::pause, pause};
+  if (pause > allowed_pause) {
+    world_.observer.reached(base::Mark::service_waits_for_heartbeats);
+    return Verdict{Verdict::Kind::pause, pause};
+  }
   const auto applied_before = applied_marks(machine_);
   if (const base::Status evaluated = executor_.evaluate(proposed, *command, RunPlace::before_log, true, record); !evaluated) {
     pending.clear();

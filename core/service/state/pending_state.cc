@@ -10,6 +10,7 @@ namespace service::inline lockstep_internal {
 
 bool PendingState::is_followed_by(base::EntryId next) const {
   const Entry& last = entries_.back();
+  ASSERT(last.id < next);  // Raft has taken every evaluated entry
   return !last.is_last && last.id.term == next.term && last.id.index.next() == next.index;
 }
 

@@ -1,7 +1,7 @@
 // core/service/state/slow_handlers.h: the handlers that have lately taken so long on this member that its followers might campaign.
 //
 // A leader announces a pause before it runs one of them again (core/replica/evaluation.h). Each process learns that by itself, so a slow
-// command costs at most one election for each member.
+// command can cost one election for each member. It can cost a second one if fast runs have cleared the handler after its first slow run.
 #pragma once
 
 #include <algorithm>
