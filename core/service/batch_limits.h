@@ -32,6 +32,8 @@ struct Limits {
   std::uint64_t entry_bytes_max = 128U << 20U;
   // A tick whose changes have reached this size leaves its other timers to the next one.
   std::uint64_t tick_bytes_max = 1U << 20U;
+  // A kill counts against the handler of a larger outcome until that is applied.
+  std::uint64_t large_outcome_bytes = 8U << 20U;
   // A leader evaluates no further command while its pending rows need this much memory.
   std::uint64_t pending_bytes_max = 64U << 20U;
 

@@ -31,7 +31,7 @@ std::size_t gather_suspects(std::span<NoteSlot> slots) {
 
 RunningNote::RunningNote(Memory& memory) : memory_(memory) {
   const bool has_waited_for_disk = memory.series.is_running != 0;
-  for (const Activity activity : {Activity::handler, Activity::delivery}) {
+  for (const Activity activity : {Activity::handler, Activity::storing, Activity::delivery}) {
     if (last_death_.empty() && !has_waited_for_disk) count_death(slots_of(activity));
     if (activity == Activity::handler) count_series();
     suspect_counts_[static_cast<std::size_t>(activity)] = gather_suspects(slots_of(activity));
@@ -41,6 +41,7 @@ RunningNote::RunningNote(Memory& memory) : memory_(memory) {
 std::span<NoteSlot> RunningNote::slots_of(Activity activity) const {
   switch (activity) {
     case Activity::handler: break;
+    case Activity::storing: return memory_.storing;
     case Activity::delivery: return memory_.deliveries;
   }
   return memory_.loop;
@@ -104,6 +105,7 @@ bool RunningNote::is_suspect(const CrashRecord& delivery) const {
 }
 
 void RunningNote::acquit_unfinished() {
+  for (Slot& slot : memory_.storing) leave(slot);
   for (Slot& slot : memory_.deliveries) leave(slot);
 }
 

@@ -37,6 +37,7 @@ class RunningNote {
   // A death counts only for the first of these that was going on, because the later ones mostly wait.
   enum class Activity : std::uint8_t {
     handler,  // on the loop
+    storing,  // a handler has returned, and its large outcome is not applied yet
     delivery,
   };
   struct Slot {
@@ -47,7 +48,7 @@ class RunningNote {
   // All zeros are an empty note.
   struct Memory {
     std::array<Slot, 8> loop;
-    std::array<Slot, 4> unused;
+    std::array<Slot, 4> storing;
     Slot series;  // the last of the consecutive deaths in one handler, and their number; it is running during a wait for the disk
     std::array<Slot, 243> deliveries;
   };
@@ -68,7 +69,7 @@ class RunningNote {
   void set_waiting_for_disk(bool is_waiting) { memory_.series.is_running = is_waiting ? 1 : 0; }
   // An earlier process has died during this delivery, which has not returned since.
   bool is_suspect(const CrashRecord& delivery) const;
-  // The member stops for a known reason, so the deliveries that go on are not to blame.
+  // The member stops for a known reason, so the deliveries and the storing that go on are not to blame.
   void acquit_unfinished();
 
  private:
@@ -78,7 +79,7 @@ class RunningNote {
 
   Memory& memory_;
   std::vector<Slot> last_death_;
-  std::array<std::size_t, 2> suspect_counts_{};  // by activity; the slots after these have no deaths
+  std::array<std::size_t, 3> suspect_counts_{};  // by activity; the slots after these have no deaths
 };
 
 static_assert(sizeof(RunningNote::Slot) == 64);  // so no slot spans two sectors

@@ -81,6 +81,11 @@ TEST_CASE("a delivery is blamed although others begin beside it") {
   CHECK(RunningNote(memory).records() == std::vector{delivery(7)});
 }
 
+TEST_CASE("deaths while an outcome is stored add up, although its handler returns each time") {
+  RunningNote::Memory memory{};
+  for (const std::size_t count : {0U, 0U, 1U}) CHECK(kill_at(memory, place_of_write(1), Activity::storing).size() == count);
+}
+
 TEST_CASE("a kill while the loop waits for the disk is no handler's fault") {
   RunningNote::Memory memory{};
   for (int process = 0; process < 20; ++process) {

@@ -66,7 +66,7 @@ void CrashReporter::count_crash() {
       encode_crash_command({CommandKind::count_crash, {}, handler, role, false, id, {record.build}, record.request_id}));
 }
 
-// A void entry has counted nothing, and on_timer() tries again.
+// An entry that was void behind the switch to outcomes has counted nothing, and on_timer() tries again.
 void CrashReporter::on_count_applied(const node::Reconciler::Result& result) {
   is_counted_ = result && Answer::kind_of(*result) == Answer::Kind::response;
   if (is_counted_) context_.world.clock.arm(timer_, context_.world.clock.now());

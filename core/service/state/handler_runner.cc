@@ -133,11 +133,25 @@ Outcome HandlerRunner::run_watched(const EntryContext& entry, RunningHandler whi
   // An exception that ends the process must do so while the watch knows the handler. In a committed entry a lack of memory does, because
   // the other members may have enough.
   Outcome outcome = lockstep::detail::catch_exceptions(handler, entry.place == RunPlace::after_commit ? nullptr : &lacked_memory_);
+  if (entry.place == RunPlace::before_log) watch_large_outcome(entry, *which.record);
   watched_.reset();
 
   // Simulated time stands still within a turn, so there only the estimate counts.
   if (is_timed) slow_.note(which.name, began, std::max(world_.clock.moment(), began + (world_.loop.budget().spent() - spent_before)));
   return outcome;
+}
+
+// The log needs further copies of an outcome, so the process may be killed only after the handler has returned, and every later leader too.
+// Of several outcomes the largest counts.
+void HandlerRunner::watch_large_outcome(const EntryContext& entry, const CrashRecord& place) {
+  const std::size_t bytes = state_.pending().entry_bytes() + entry.answer.encoded().size();
+  if (bytes <= (storing_ ? storing_->bytes : state_.limits().large_outcome_bytes) || watch_ == nullptr) return;
+  storing_ = {entry.index, bytes};
+  watch_->set_storing(place);
+}
+
+void HandlerRunner::forget_large_outcome() {
+  if (std::exchange(storing_, std::nullopt)) watch_->set_storing(std::nullopt);
 }
 
 // A handler cannot be interrupted, so only its author can keep it short.

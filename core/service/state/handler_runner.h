@@ -47,6 +47,11 @@ class HandlerRunner final : private RowLossListener {
   // Makes the changes and the effects a part of the entry.
   void commit(EntryContext& entry);
   void roll_back();
+  void on_applied(base::LogIndex index) {
+    if (storing_ && index >= storing_->index) forget_large_outcome();
+  }
+  // Call it when the pending outcomes are dropped.
+  void forget_large_outcome();
 
   // Each error below is the disk's, and the member must stop.
 
@@ -76,6 +81,7 @@ class HandlerRunner final : private RowLossListener {
   void describe(lockstep::Write& at, const EntryContext& entry, std::string_view caller);
   std::optional<Outcome> refusal(EntryContext& entry, const RunningHandler& which) const;
   Outcome run_watched(const EntryContext& entry, RunningHandler which, const std::function<Outcome()>& handler);
+  void watch_large_outcome(const EntryContext& entry, const CrashRecord& place);
   void drop_effects();
   void note_begun_tasks(const EntryContext& entry, const Work& work);
   void warn_if_slow(std::string_view handler, base::Duration spent_before);
@@ -92,6 +98,11 @@ class HandlerRunner final : private RowLossListener {
   std::vector<std::unique_ptr<google::protobuf::Message>> requests_;  // one per method, reused
   std::optional<base::Instant> warned_at_;
   SlowHandlers slow_;
+  struct LargeOutcome {
+    base::LogIndex index;
+    std::size_t bytes = 0;
+  };
+  std::optional<LargeOutcome> storing_;  // the one that the watch knows
 
   // These belong to the running handler, or to the last one.
   std::optional<WatchedHandler> watched_;

@@ -149,6 +149,7 @@ base::Result<replica::Effect> Machine::apply(const replica::Command& command, st
   const replica::Effect effect = finish_command(Answer::kind_of(answer_) != Answer::Kind::error);
   if (response != nullptr) response->assign(answer_);
   base::release(made_here_);
+  handlers_.on_applied(command.id.index);
   if (base::Status repeated = build_check_.on_applied(); !repeated) return base::fail(repeated.error());
   if (applier_.listener() != nullptr) applier_.listener()->on_applied();
   return effect;
@@ -157,6 +158,7 @@ base::Result<replica::Effect> Machine::apply(const replica::Command& command, st
 // Each leader begins its term with an empty entry, and its clock has nothing to do with its predecessor's.
 replica::Effect Machine::apply_empty(base::EntryId id) {
   drop_pending();
+  handlers_.forget_large_outcome();
   if (std::exchange(store().header().last_stamp, std::nullopt)) store().write_header();
   const replica::Effect effect = node::Machine::apply_empty(id);
   if (applier_.listener() != nullptr) applier_.listener()->on_applied();

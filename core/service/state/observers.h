@@ -36,7 +36,9 @@ class HandlerWatch {
   // Any thread may call these, in pairs that do not nest. `handler` lives until leave().
   virtual void enter(const RunningHandler& handler) = 0;
   virtual void leave() = 0;
-  // The loop calls the others. The store reads a row, and may wait for its disk. That time is not the handler's.
+  // The loop calls the others. The large outcome of this place is on its way through the log; nullopt: it is applied, or dropped.
+  virtual void set_storing(const std::optional<CrashRecord>& /*place*/) {}
+  // The store reads a row, and may wait for its disk. That time is not the handler's.
   virtual void set_reading(bool /*is_reading*/) {}
   // Returns what RunningNote::is_suspect() says about this delivery.
   virtual bool is_suspect(const CrashRecord& /*delivery*/) { return false; }

@@ -1,9 +1,11 @@
 // What a leader evaluates, and what the members make of its outcomes.
 #include <doctest/doctest.h>
 
+#include <array>
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -77,6 +79,38 @@ TEST_CASE("a write sees the pending ones, but no read, response or log line does
   for (const std::size_t other : {(leader + 1) % 3, (leader + 2) % 3}) cluster[other].start();
   check_rows_everywhere(cluster, "");
   CHECK_FALSE(cluster[leader].has_logged("a custom step has run"));
+}
+
+TEST_CASE("the watch knows a large outcome until it is applied, or a new leader drops it") {
+  struct StoringWatch final : HandlerWatch {
+    void enter(const RunningHandler& /*handler*/) override {}
+    void leave() override {}
+    void set_storing(const std::optional<CrashRecord>& place) override { is_storing = place.has_value(); }
+    bool is_storing = false;
+  };
+  for (const bool is_deposed : {false, true}) {
+    CAPTURE(is_deposed);
+    ScriptCluster cluster(3);
+    const std::array watches = {std::make_shared<StoringWatch>(), std::make_shared<StoringWatch>(), std::make_shared<StoringWatch>()};
+    for (std::size_t member = 0; member < 3; ++member) {
+      cluster[member].options.handler_watch = watches.at(member);
+      cluster[member].options.limits.large_outcome_bytes = 500;
+    }
+    cluster.start();
+    const std::size_t leader = cluster.leader();
+    for (const std::size_t other : {(leader + 1) % 3, (leader + 2) % 3}) cluster[other].crash();
+    const auto small = cluster.begin_write(leader, "put a 1");
+    cluster.sim.run_for(20ms);
+    CHECK_FALSE(watches.at(leader)->is_storing);
+    const auto large = cluster.begin_write(leader, "put b " + std::string(1000, 'x'));
+    cluster.sim.run_for(20ms);
+    CHECK(watches.at(leader)->is_storing);
+
+    if (is_deposed) cluster[leader].machine.host().pause_until(cluster.sim.now() + 10s);
+    for (const std::size_t other : {(leader + 1) % 3, (leader + 2) % 3}) cluster[other].start();
+    check_rows_everywhere(cluster, is_deposed ? "" : "a=1 b=" + std::string(1000, 'x') + " ");
+    CHECK_FALSE(watches.at(leader)->is_storing);
+  }
 }
 
 TEST_CASE("a call that waits only in the leader's build is proposed again at a slow pace") {

@@ -127,7 +127,7 @@ TEST_CASE("the marks of a full store, the crash of one request and the running n
   auto golden = Pieces::read(read_golden("service-level-16.txt"));
   CHECK_FALSE(service::decode_result(service::decode(golden["outbox_result"]).value()).value().may_grow);
   CHECK(service::decode_crash_command(golden["count_crash"]).value().request == request);
-  CHECK(offsetof(Note::Memory, unused) == 8 * sizeof slot);
+  CHECK(offsetof(Note::Memory, storing) == 8 * sizeof slot);
   CHECK(offsetof(Note::Memory, deliveries) == 13 * sizeof slot);
   CHECK(sizeof(Note::Memory) == 256 * sizeof slot);
 }

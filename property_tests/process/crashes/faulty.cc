@@ -1,4 +1,6 @@
 // faulty: a service whose handlers really crash, for the keys that FAULTY_BUGS lists. It is its own daemon, client and simulator.
+#include <sys/resource.h>
+
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
@@ -90,6 +92,13 @@ class Faulty : public lockstep::Service {
     if (has_bug("noexcept")) read_under_noexcept(key);
     if (has_bug("throw")) throw std::runtime_error("no reminders today");
     rows_.put(key, "fired" + misbehave(key));
+    if (key == "hoard" && has_bug(key)) hoard();
+  }
+  // The process has enough memory for these rows, but not for their entry.
+  void hoard() {
+    for (int row = 0; row < 100; ++row) rows_.put("hoard " + std::to_string(row), std::string(1U << 20U, 'x'));
+    const rlimit none{};
+    ::setrlimit(RLIMIT_AS, &none);
   }
   Row send(lockstep::Write& /*at*/, const Row& request) {
     sends.add(request);

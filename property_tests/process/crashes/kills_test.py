@@ -33,6 +33,13 @@ class KillsTest(CrashTest):
         self.assertEqual((failed['handler'], failed['cause']), ('reminders', 'crash'))
         self.assertGreaterEqual(len(cluster.ends), 3)
 
+    def test_a_timer_whose_outcome_ends_its_member_is_parked(self) -> None:
+        cluster = self.cluster(1, bugs={'m0': 'hoard'})
+        cluster.call_in_session('Remind', {'key': 'hoard'})
+        [failed] = wait_until(lambda: cluster.crashes().get('failed'), 'the failed timer', interval=0.2)
+        self.assertEqual((failed['handler'], failed['cause']), ('reminders', 'crash'))
+        self.assert_equal_state(cluster, hoard='')
+
     def test_a_read_that_kills_its_member_at_once_is_refused(self) -> None:
         cluster = self.cluster(1, bugs={'m0': 'sudden'})
         self.assertEqual(cluster.call_until_answered('Get', {'value': 'sudden'})['code'], FAILED_PRECONDITION)

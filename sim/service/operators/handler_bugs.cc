@@ -65,8 +65,14 @@ void HandlerBugs::erase_note(std::uint32_t member) {
   crashes_.on_deaths_settled(member);
 }
 
+// Its outcome, if it has one, counts as stored at once.
 void HandlerBugs::on_returned(std::uint32_t member) {
-  if (::service::RunningNote::Slot* const slot = std::exchange(notes_.at(member).running, nullptr)) ::service::RunningNote::leave(*slot);
+  using ::service::RunningNote;
+  Note& note = notes_.at(member);
+  RunningNote::Slot* const slot = std::exchange(note.running, nullptr);
+  if (slot == nullptr) return;
+  RunningNote::leave(*slot);
+  RunningNote::leave(*note.open->enter(slot->place, RunningNote::Activity::storing));
 }
 
 bool HandlerBugs::fits(BugKind kind, const ::service::RunningHandler& handler) const {
@@ -118,11 +124,21 @@ bool HandlerBugs::strike(std::uint32_t member, std::uint32_t build, const ::serv
     crashes_.on_crash(handler.name, *handler.record);
     if (handler.record->is_of_command()) written_[member].insert(*handler.record);
   } else {
+    if (bug->kind == BugKind::memory && base::mix64(plan_.seed, bug->request) % 2 == 0) begin_storing(note, *handler.record);
     crashes_.on_death_without_record(member, *handler.record);
   }
   has_just_crashed_.insert(member);
   end_process(member);
   return true;
+}
+
+// The handler returns, and its outcome is too large for the process. Deaths within the handler have a count of their own, so the oracle
+// could not judge a mixture.
+void HandlerBugs::begin_storing(Note& note, const ::service::CrashRecord& place) {
+  if (note.running->deaths > 0) return;
+  ++oracle_.counts()["kills_after_return"];
+  ::service::RunningNote::leave(*note.running);
+  note.running = note.open->enter(place, ::service::RunningNote::Activity::storing);
 }
 
 // In some runs the handlers read as if under `noexcept`, so a damaged row ends their process.

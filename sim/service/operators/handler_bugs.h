@@ -38,7 +38,7 @@ enum class BugKind : std::uint8_t {
   members,      // as `entry`, on some members
   read,         // as `handler`, for one that runs outside the log
   tick,         // as `timer`, but not the first handler of its entry
-  memory,       // as `entry`, but the process is killed, and writes no record
+  memory,       // as `entry`, but the process is killed in the handler or just after it, and writes no record
   read_memory,  // likewise, for one request outside the log
   kills,        // processes are killed in several handlers, once in each, which is no fault of those
   hook,         // as `entry`, for the handler of a version
@@ -96,6 +96,7 @@ class HandlerBugs {
     std::set<::service::CrashRecord> records;
   };
 
+  void begin_storing(Note& note, const ::service::CrashRecord& place);
   bool kill_innocently(std::uint32_t member, const ::service::RunningHandler& handler);
   bool strike_at_lost_row(std::uint32_t member, const ::service::CrashRecord& record, io::Disk& disk);
   void end_process(std::uint32_t member);

@@ -66,6 +66,7 @@ constexpr std::array kServiceLimits = {
     ServiceLimit{"pending_bytes_max", 1, 2000, &Limits::pending_bytes_max},
     ServiceLimit{"comparison_slice_steps", 1, 5, &Limits::comparison_slice_steps},
     ServiceLimit{"tick_bytes_max", 1, 300, &Limits::tick_bytes_max},
+    ServiceLimit{"large_outcome_bytes", 1, 300, &Limits::large_outcome_bytes},
 };
 
 // Only the store of a service uses these.

@@ -106,6 +106,12 @@ void CrashFiles::leave(RunningNote::Slot& slot, bool is_delivery) {
   publish_note();
 }
 
+void CrashFiles::set_storing(const std::optional<service::CrashRecord>& place) {
+  if (storing_ != nullptr) RunningNote::leave(*storing_);
+  storing_ = note_ && place ? note_->enter(*place, RunningNote::Activity::storing) : nullptr;
+  publish_note();
+}
+
 bool CrashFiles::is_suspect(const service::CrashRecord& delivery) {
   const std::lock_guard lock(deliveries_mutex_);
   return note_ && note_->is_suspect(delivery);

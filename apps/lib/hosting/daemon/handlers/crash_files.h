@@ -41,6 +41,7 @@ class CrashFiles {
     if (note_) note_->set_waiting_for_disk(is_waiting);
   }
   // These are for the loop.
+  void set_storing(const std::optional<service::CrashRecord>& place);
   bool is_suspect(const service::CrashRecord& delivery);
   // Call these when a member begins to run in this process, and when it stops in order. A repair restarts it in the same process.
   void on_starting();
@@ -61,6 +62,7 @@ class CrashFiles {
   std::optional<service::RunningNote> note_;  // in that file
   std::atomic<bool> is_cautious_ = false;
   std::chrono::steady_clock::time_point cautious_until_;
+  service::RunningNote::Slot* storing_ = nullptr;
   std::mutex deliveries_mutex_;
 };
 

@@ -32,6 +32,10 @@ void HandlerNotes::leave() {
   if (noted.slot != nullptr) files_->leave(*noted.slot, noted.is_delivery);
 }
 
+void HandlerNotes::set_storing(const std::optional<service::CrashRecord>& place) {
+  if (files_) files_->set_storing(place);
+}
+
 void HandlerNotes::on_schema(const std::string& schema) {
   if (notes_) notes_->copy_schema(schema);
 }

@@ -32,6 +32,7 @@ class HandlerNotes : public service::HandlerWatch {
 
   void enter(const service::RunningHandler& handler) override;
   void leave() override;
+  void set_storing(const std::optional<service::CrashRecord>& place) override;
   bool is_suspect(const service::CrashRecord& delivery) override { return files_ && files_->is_suspect(delivery); }
   service::AppliedNote* applied_note() override { return notes_ ? notes_->applied_note() : nullptr; }
   void on_schema(const std::string& schema) override;
