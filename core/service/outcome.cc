@@ -66,11 +66,11 @@ std::optional<LoggedOutcome> decode_outcome(std::string_view bytes) {
 std::optional<std::string_view> take_condition(std::string_view& conditions) { return base::wire::take_bytes(conditions); }
 
 std::optional<LoggedChange> take_change(std::string_view& changes) {
-  const std::optional<std::uint64_t> number = base::take_varint(changes);
-  if (!number || *number >> kChangeFlagBits > changes.size()) return std::nullopt;
-  const std::string_view row = changes.substr(0, *number >> kChangeFlagBits);
+  const std::uint64_t number = base::take_varint(changes).value_or(UINT64_MAX);
+  if (number >> kChangeFlagBits > changes.size()) return std::nullopt;
+  const std::string_view row = changes.substr(0, number >> kChangeFlagBits);
   changes.remove_prefix(row.size());
-  return LoggedChange{row, (*number & kPutFlag) != 0, (*number & kCachedFlag) != 0};
+  return LoggedChange{row, (number & kPutFlag) != 0, (number & kCachedFlag) != 0};
 }
 
 std::string_view command_in(std::string_view bytes) {

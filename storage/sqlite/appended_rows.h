@@ -28,6 +28,8 @@ class AppendedRows {
 
   // Whether the ID lies between the first and the last one that were added.
   bool covers(std::uint64_t id) const { return id - first_id_ < values_.size(); }
+  // Makes the processor load what drop() will read. Requires: covers(id).
+  void prefetch(std::uint64_t id) const { __builtin_prefetch(&values_[id - first_id_]); }
   // The ID after the last one that was added, or 0.
   std::uint64_t end_id() const { return first_id_ + values_.size(); }
   // A view lives until its row is dropped.

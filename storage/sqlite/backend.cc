@@ -555,7 +555,13 @@ void Backend::erase(Bucket bucket, std::uint64_t id, const base::Hash128& replac
 
 void Backend::append(std::uint64_t id, std::string_view value) { impl_->tail().append(id, value); }
 void Backend::append_owned(std::uint64_t id, std::string value) { impl_->tail().append_owned(id, std::move(value)); }
-bool Backend::is_in_open_batch(std::uint64_t id) const { return impl_->tail().open().appended.covers(id); }
+// The caller discards such a row at the end of its entry.
+bool Backend::is_in_open_batch(std::uint64_t id) const {
+  const AppendedRows& appended = impl_->tail().open().appended;
+  if (!appended.covers(id)) return false;
+  appended.prefetch(id);
+  return true;
+}
 
 Changes Backend::finish_entry(base::EntryId id) {
   const Changes changes = impl_->tail().finish_entry(id);

@@ -170,6 +170,12 @@ void Draft::roll_back() {
 void Draft::drop_applied() {
   ASSERT(open_count_ == 0);
   ASSERT(!changes_.empty());
+  // The changes have left the processor's cache while their entry was replicated.
+  constexpr std::size_t kAhead = 8;
+  if (changes_.size() > 2 * kAhead) {
+    __builtin_prefetch(&changes_[2 * kAhead].hash);
+    newest_.prefetch(Slot{&changes_[kAhead]});
+  }
   Change& change = changes_.front();
   forget(change);
   if (change.is_newest) {

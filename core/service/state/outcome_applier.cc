@@ -1,6 +1,7 @@
 #include "core/service/state/outcome_applier.h"
 
 #include <algorithm>
+#include <span>
 #include <string>
 
 #include "core/base/hash.h"
@@ -21,10 +22,7 @@ base::Status OutcomeApplier::apply(Store& store, const LoggedOutcome& outcome, b
   // An entry that this member has just evaluated has paid for its rows.
   if (is_from_leader) budget_.pay(io::Work::kilobyte, outcome.changes.size() / 1024);
   for (std::string_view changes = outcome.changes; !changes.empty();) {
-    const std::optional<LoggedChange> change = take_change(changes);
-    if (!change) return schema_.foreign_command();
-    if (is_from_leader) budget_.pay(io::Work::row_added);
-    if (base::Status applied = apply_change(store, *change, is_from_leader); !applied) return applied;
+    if (base::Status applied = apply_some(store, changes, is_from_leader); !applied) return applied;
   }
 
   // A release without schemas has raised the version.
@@ -33,21 +31,40 @@ base::Status OutcomeApplier::apply(Store& store, const LoggedOutcome& outcome, b
   return {};
 }
 
-base::Status OutcomeApplier::apply_change(Store& store, const LoggedChange& change, bool is_from_leader) {
-  const std::optional<RowParts> parts = decode_row(change.row);
-  if (!parts) return schema_.foreign_command();
+// Removes the first few of `changes`, and applies them. Most of a put's time is the wait for its cached row, and here those waits overlap.
+base::Status OutcomeApplier::apply_some(Store& store, std::string_view& changes, bool is_from_leader) {
   Tables& tables = store.tables();
-  const TableId table = tables.find_or_add(parts->table);
-  const bool existed = change.is_put ? tables.put(table, *parts, change.row, change.is_cached) : tables.erase(table, parts->key);
-  if (checks_keys_) tables.check_key(table, parts->key);
+  std::size_t count = 0;
+  for (; count < changes_.size() && !changes.empty(); ++count) {
+    const std::optional<LoggedChange> logged = take_change(changes);
+    const std::optional<RowParts> parts = logged ? decode_row(logged->row) : std::nullopt;
+    if (!parts) return schema_.foreign_command();
+    changes_[count] = {*logged, *parts};
+    keys_[count] = {tables.find_or_add(parts->table), parts->key};
+  }
+  if (is_from_leader) {
+    budget_.pay(io::Work::row_added, count);
+    if (count > 1) tables.cache().prefetch(std::span(keys_).first(count));
+  }
+  for (std::size_t i = 0; i < count; ++i) {
+    if (base::Status applied = apply_change(store, keys_[i].table, changes_[i], is_from_leader); !applied) return applied;
+  }
+  return {};
+}
+
+base::Status OutcomeApplier::apply_change(Store& store, TableId table, const Change& change, bool is_from_leader) {
+  const auto& [logged, parts] = change;
+  Tables& tables = store.tables();
+  const bool existed = logged.is_put ? tables.put(table, parts, logged.row, logged.is_cached) : tables.erase(table, parts.key);
+  if (checks_keys_) tables.check_key(table, parts.key);
 
   // No handler of a follower reads its rows, so only this shows that it has lost or gained a key.
-  const std::uint64_t kind = (change.is_put ? 0U : 1U) | (is_from_leader && existed ? 2U : 0U);
-  store.header().changes = base::mix64(store.header().changes, base::hash64(change.row, kind));
+  const std::uint64_t kind = (logged.is_put ? 0U : 1U) | (is_from_leader && existed ? 2U : 0U);
+  store.header().changes = base::mix64(store.header().changes, base::hash64(logged.row, kind));
 
-  if (on_key_) on_key_(table, parts->key);
-  if (on_change_) on_change_(tables.name(table), parts->key, change.is_put ? std::optional(parts->value) : std::nullopt);
-  return follow_change(store, table, *parts, change.is_put);
+  if (on_key_) on_key_(table, parts.key);
+  if (on_change_) on_change_(tables.name(table), parts.key, logged.is_put ? std::optional(parts.value) : std::nullopt);
+  return follow_change(store, table, parts, logged.is_put);
 }
 
 // Updates what the member derives from that row.

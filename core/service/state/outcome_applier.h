@@ -1,6 +1,7 @@
 // core/service/state/outcome_applier.h: the one way in which a command changes the applied state. It runs no code of the service's author.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -49,7 +50,13 @@ class OutcomeApplier {
   void check_changed_keys() { checks_keys_ = true; }
 
  private:
-  base::Status apply_change(Store& store, const LoggedChange& change, bool is_from_leader);
+  struct Change {
+    LoggedChange logged;
+    RowParts parts;
+  };
+
+  base::Status apply_some(Store& store, std::string_view& changes, bool is_from_leader);
+  base::Status apply_change(Store& store, TableId table, const Change& change, bool is_from_leader);
   base::Status follow_change(Store& store, TableId table, const RowParts& parts, bool is_put);
   void notify(const LoggedOutcome& outcome);
 
@@ -60,6 +67,9 @@ class OutcomeApplier {
   ChangeObserver on_change_;
   std::function<void(TableId, std::string_view key)> on_key_;
   bool checks_keys_ = false;
+  // Those of apply_some().
+  std::array<Change, RowCache::kPrefetchedMax> changes_;
+  std::array<RowCache::Key, RowCache::kPrefetchedMax> keys_;
 };
 
 }  // namespace service

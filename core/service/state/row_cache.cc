@@ -34,7 +34,7 @@ RowCache::Wanted::Wanted(TableId its_table, std::string_view its_key)
     : hash(base::mix64(absl::Hash<absl::string_view>()({its_key.data(), its_key.size()}), its_table)), table(its_table), key(its_key) {}
 
 // A hash table uses the lower bits.
-std::size_t RowCache::shard_of(const Wanted& wanted) { return wanted.hash >> (std::numeric_limits<std::size_t>::digits - 8); }
+std::size_t RowCache::shard_of(std::size_t hash) { return hash >> (std::numeric_limits<std::size_t>::digits - 8); }
 
 void RowCache::Free::operator()(CachedRow* row) const {
   row->~CachedRow();
@@ -42,11 +42,30 @@ void RowCache::Free::operator()(CachedRow* row) const {
 }
 
 CachedRow* RowCache::peek(TableId table, std::string_view key) const {
-  if (table >= row_counts_.size() || row_counts_[table] == 0) return nullptr;
+  if (!has_rows(table)) return nullptr;
   const Wanted wanted(table, key);
-  const Slots& slots = shards_[shard_of(wanted)];
+  const Slots& slots = shards_[shard_of(wanted.hash)];
   const auto found = slots.find(wanted);
   return found == slots.end() ? nullptr : found->row.get();
+}
+
+// A row's address is known only once its slot has arrived, so this takes two passes.
+void RowCache::prefetch(std::span<const Key> keys) const {
+  ASSERT(keys.size() <= kPrefetchedMax);
+  std::array<AnyWithHash, kPrefetchedMax> hashes;
+  std::size_t count = 0;
+  for (const Key& one : keys) {
+    if (!has_rows(one.table)) continue;
+    const AnyWithHash any = hashes[count++] = {Wanted(one.table, one.key).hash};
+    shards_[shard_of(any.hash)].prefetch(any);
+  }
+  for (const AnyWithHash& any : std::span(hashes).first(count)) {
+    const Slots& slots = shards_[shard_of(any.hash)];
+    const auto found = slots.find(any);
+    if (found == slots.end()) continue;
+    __builtin_prefetch(found->row.get());
+    __builtin_prefetch(found->row->bytes() + sizeof(CachedRow));  // a small row lies in two lines
+  }
 }
 
 CachedRow* RowCache::find(TableId table, std::string_view key) {
@@ -74,7 +93,7 @@ CachedRow& RowCache::add(TableId table, std::string_view key, std::string_view v
   ++row_counts_[table];
   ++row_count_;
   const Wanted wanted(table, key);
-  return *shards_[shard_of(wanted)].insert(Slot{wanted.hash, make_row(table, key, value)}).first->row;
+  return *shards_[shard_of(wanted.hash)].insert(Slot{wanted.hash, make_row(table, key, value)}).first->row;
 }
 
 CachedRow& RowCache::set_value(CachedRow& row, std::string_view value) {
@@ -90,7 +109,7 @@ CachedRow& RowCache::set_value(CachedRow& row, std::string_view value) {
   moved->was_found_ = row.was_found_;
   bytes_ -= estimated_bytes(row);
   const Wanted wanted(row.table_, row.key());
-  OwnedRow& slot = shards_[shard_of(wanted)].find(wanted)->row;
+  OwnedRow& slot = shards_[shard_of(wanted.hash)].find(wanted)->row;
   slot = std::move(moved);
   return *slot;
 }
@@ -108,7 +127,7 @@ void RowCache::erase(CachedRow& row) {
   --row_count_;
   bytes_ -= estimated_bytes(row);
   const Wanted wanted(row.table_, row.key());
-  Slots& slots = shards_[shard_of(wanted)];
+  Slots& slots = shards_[shard_of(wanted.hash)];
   const auto slot = slots.find(wanted);
   ASSERT(slot != slots.end());
   slots.erase(slot);

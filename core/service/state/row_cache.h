@@ -11,6 +11,7 @@
 #include <array>
 #include <cstddef>
 #include <memory>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -55,6 +56,14 @@ class RowCache {
   CachedRow* find(TableId table, std::string_view key);
   CachedRow* peek(TableId table, std::string_view key) const;
 
+  // Makes the processor load what peek() will read for these keys, so that its waits for memory overlap.
+  struct Key {
+    TableId table = 0;
+    std::string_view key;
+  };
+  static constexpr std::size_t kPrefetchedMax = 32;
+  void prefetch(std::span<const Key> keys) const;
+
   // The key and the value have less than 4 GiB each. set_value() may move the row, and returns it.
   CachedRow& add(TableId table, std::string_view key, std::string_view value);
   CachedRow& set_value(CachedRow& row, std::string_view value);
@@ -82,6 +91,9 @@ class RowCache {
     TableId table;
     std::string_view key;
   };
+  struct AnyWithHash {
+    std::size_t hash = 0;
+  };
   struct Hash {
     using is_transparent = void;  // NOLINT(readability-identifier-naming): Abseil's name
     std::size_t operator()(const auto& one) const { return one.hash; }
@@ -89,6 +101,7 @@ class RowCache {
   struct Equal {
     using is_transparent = void;  // NOLINT(readability-identifier-naming): Abseil's name
     bool operator()(const Slot& slot, const Slot& other) const { return slot.row == other.row; }
+    bool operator()(const Slot& slot, const AnyWithHash& any) const { return slot.hash == any.hash; }
     bool operator()(const Slot& slot, const Wanted& wanted) const {
       if (slot.hash != wanted.hash) return false;
       __builtin_prefetch(slot.row->key().data() + sizeof(CachedRow));  // a small row lies in two lines
@@ -98,7 +111,8 @@ class RowCache {
   // Nothing iterates over it, because its order differs between processes.
   using Slots = absl::flat_hash_set<Slot, Hash, Equal>;
 
-  static std::size_t shard_of(const Wanted& wanted);
+  static std::size_t shard_of(std::size_t hash);
+  bool has_rows(TableId table) const { return table < row_counts_.size() && row_counts_[table] > 0; }
   OwnedRow make_row(TableId table, std::string_view key, std::string_view value);
 
   std::array<Slots, 256> shards_;          // one hash table of millions of rows would need too long a turn to grow

@@ -30,10 +30,10 @@ std::string encode_row(const RowParts& parts) {
 std::optional<RowParts> decode_row(std::string_view row) {
   RowParts parts;
   for (std::string_view* const part : {&parts.table, &parts.key}) {
-    const std::optional<std::uint64_t> size = base::take_varint(row);
-    if (!size || *size > row.size()) return std::nullopt;
-    *part = row.substr(0, *size);
-    row.remove_prefix(*size);
+    const std::uint64_t size = base::take_varint(row).value_or(UINT64_MAX);
+    if (size > row.size()) return std::nullopt;
+    *part = row.substr(0, size);
+    row.remove_prefix(size);
   }
   parts.value = row;
   return parts;
