@@ -1,10 +1,15 @@
 #!/usr/bin/python3
 """Benchmarks KVD, a server of kv.proto that takes etcd's flags, and prints Markdown tables. harness.py has the method."""
 import argparse
+import itertools
+import statistics
+import tempfile
+import time
 from collections.abc import Callable
 from pathlib import Path
 
-from property_tests.bench.service.harness import (Cluster, Program, Result, add_common_flags, fresh_cluster, positive, print_table,
+from property_tests.bench.service import callgrind
+from property_tests.bench.service.harness import (Cluster, Program, Result, add_common_flags, fresh_cluster, get, positive, print_table,
                                                   run_command, summarize)
 
 # The flags of `load` for each row. A peer runs all but the last two, which are compared with our own plain writes.
@@ -32,7 +37,8 @@ def run_loads(options: argparse.Namespace, program: Program, loads: list[str]) -
 def compare_peer(options: argparse.Namespace) -> None:
     shared = [load for load in options.loads if load not in ('session', 'queue')]
     own = [load for load in options.loads if load != 'queue']
-    peers = [Program('dragonboat in memory', options.bin / 'peer'), Program('dragonboat on disk', options.bin / 'peer', ('--on-disk',))]
+    stores = {'memory': ('dragonboat in memory', ()), 'disk': ('dragonboat on disk', ('--on-disk',))}
+    peers = [Program(name, options.bin / 'peer', flags) for name, flags in map(stores.__getitem__, options.dragonboat)]
     runs = [(options.kvd, own), *((peer, shared) for peer in peers)]
     if options.before:
         peers.append(Program('the earlier build', options.before))
@@ -109,6 +115,46 @@ def compare_restarts(options: argparse.Namespace) -> None:
                  ['resident bytes per row, above an empty member', *summarize(*restarts, 'bytes', 1)]])
 
 
+def builds_of(options: argparse.Namespace) -> list[Program]:
+    return [options.kvd, *([Program('the earlier build', options.before.absolute())] if options.before else [])]
+
+
+def count_instructions(options: argparse.Namespace) -> None:
+    def row(program: Program, folder: Path) -> list[object]:
+        counts = folder / program.name
+        with fresh_cluster(options, callgrind.under_callgrind(options, program, counts), options.members) as cluster:
+            cluster.load(requests=options.keys)
+            totals = callgrind.count(cluster, counts, lambda: cluster.load(requests=options.writes, keys=options.keys))
+        return [program.name, *(round(total / options.writes) for total in totals)]
+
+    with tempfile.TemporaryDirectory() as temporary:
+        rows = [row(program, options.profiles or Path(temporary)) for program in builds_of(options)]
+    print_table(['build', "the leader's instructions per write", "all members'"], rows)
+
+
+def measure_failovers(options: argparse.Namespace) -> None:
+    """Election timeouts are random, so it needs many pairs."""
+    def fail_over(program: Program) -> float:
+        with fresh_cluster(options, program, 3) as cluster:
+            cluster.load(requests=1000)
+            leader = cluster.leader()
+            cluster.processes[cluster.clients.index(leader)].kill()
+            began = time.monotonic()
+            for client in itertools.cycle(client for client in cluster.clients if client != leader):
+                if get(client, '/kv.Store/Put', body=b'{"key":"YQ=="}', timeout=0.03) is not None:
+                    break
+                if time.monotonic() - began > 60:
+                    raise SystemExit(f'{program.name} has accepted no write for a minute')
+            return time.monotonic() - began
+
+    seconds: dict[str, list[float]] = {program.name: [] for program in builds_of(options)}
+    for pair in range(options.pairs):
+        for program in builds_of(options)[::-1 if pair % 2 else 1]:
+            seconds[program.name].append(fail_over(program))
+    print_table(['build', 'from the kill to the next write, s: mean', 'min', 'max'],
+                [[name, *(f'{of(times):.2f}' for of in (statistics.mean, min, max))] for name, times in seconds.items()])
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     commands = parser.add_subparsers(required=True, dest='command')
@@ -127,7 +173,15 @@ def main() -> None:
     own_loads = [load for load in LOADS if load != 'queue']
     peer.add_argument('--loads', nargs='+', choices=own_loads, default=own_loads, help='the rows; all but write-1 have 100 clients')
     peer.add_argument('--queue', type=Path, metavar='QUEUED', help='also measure put, take and ack with this build of the job queue')
-    peer.add_argument('--before', type=Path, metavar='KVD', help='also compare with this earlier build')
+    peer.add_argument('--dragonboat', nargs='*', choices=('memory', 'disk'), default=['memory', 'disk'], help="dragonboat's stores")
+    counts = add_command('instructions', count_instructions, "count the members' instructions with callgrind", 256)
+    counts.add_argument('--keys', type=positive, default=5000, help='use random keys out of this many')
+    counts.add_argument('--writes', type=positive, default=10_000, help='writes that are counted')
+    callgrind.add_counting_flags(counts)
+    failover = add_command('failover', measure_failovers, 'kill the leader of three members, and time the next write', 256)
+    failover.set_defaults(pairs=30)
+    for command in peer, counts, failover:
+        command.add_argument('--before', type=Path, metavar='KVD', help='also compare with this earlier build')
     keys = add_command('keys', compare_keys, 'compare writes with and without an idempotency key; KVD is keyed_kvd', 256)
     keys.add_argument('--seconds', type=positive, default=15, help='length of a run')
     keys.add_argument('--keys', type=positive, default=100_000, help='use random rows out of this many')

@@ -32,10 +32,11 @@ def free_addresses(count: int) -> list[str]:
     return [f'127.0.0.1:{port}' for port in ports]
 
 
-def get(address: str, path: str) -> str | None:
-    """Returns the body of a successful response."""
+def get(address: str, path: str, body: bytes | None = None, timeout: float = 5) -> str | None:
+    """Returns the body of a successful response. With `body`, the request is a POST of that JSON."""
+    request = urllib.request.Request(f'http://{address}{path}', body, {'Content-Type': 'application/json'} if body else {})
     try:
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f'http://{address}{path}', timeout=5) as response:
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=timeout) as response:
             return str(response.read().decode())
     except OSError:
         return None

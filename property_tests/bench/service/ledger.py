@@ -8,13 +8,13 @@ import contextlib
 import itertools
 import re
 import statistics
-import subprocess
 import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
+from property_tests.bench.service import callgrind
 from property_tests.bench.service.harness import (Cluster, Program, Result, add_common_flags, fresh_cluster, positive, print_table,
                                                   run_command, summarize)
 
@@ -124,31 +124,17 @@ def measure_restarts(options: argparse.Namespace) -> None:
 
 
 def count_instructions(options: argparse.Namespace) -> None:
-    """Counts on all threads of a single member, without the kernel."""
-    slowdown = 20  # as in property_tests/bench/service/slow_clock.cc
-
-    def count(side: Program, batch: int, counts: Path) -> float:
-        valgrind = ('valgrind', '-q', '--tool=callgrind', '--instr-atstart=no', '--fair-sched=yes', f'--callgrind-out-file={counts}')
-        clock = ('env', f'LD_PRELOAD={options.slow_clock.absolute()}')
-        with fresh_books(options, Program(side.name, side.path, wrapper=clock + valgrind), 1) as books:
-            def control(flag: str) -> None:
-                time.sleep(0.3 * slowdown)  # The store writes its last batch.
-                subprocess.run(['callgrind_control', flag, str(books.cluster.processes[0].pid)], check=True, capture_output=True)
-
+    def row(side: Program, batch: int, folder: Path) -> list[object]:
+        counts = folder / f'{side.name}-{batch}'
+        requests = options.transfers // (batch if batch > 1 else 5)
+        with fresh_books(options, callgrind.under_callgrind(options, side, counts), options.members) as books:
             books.post(books.cluster.load, ITEMS_PER_REQUEST_MAX, requests=30)
-            control('--instr=on')
-            requests = options.transfers // (batch if batch > 1 else 5)
-            books.post(books.cluster.load, batch, requests=requests)
-            control('--dump')
-            control('--instr=off')
-        total = re.findall(r'(?m)^(?:summary|totals): (\d+)', Path(f'{counts}.1').read_text())[0]
-        return int(total) / (int(requests) * batch)
+            totals = callgrind.count(books.cluster, counts, lambda: books.post(books.cluster.load, batch, requests=requests))
+        return [batch, side.name, *(round(total / (requests * batch)) for total in totals)]
 
-    sides = sides_of(options)
     with tempfile.TemporaryDirectory() as temporary:
-        folder = options.profiles or Path(temporary)
-        rows = [[batch, *(round(count(side, batch, folder / f'{side.name}-{batch}')) for side in sides)] for batch in options.batches]
-    print_table(['instructions per transfer, in batches of', *(side.name for side in sides)], rows)
+        rows = [row(side, batch, options.profiles or Path(temporary)) for batch in options.batches for side in sides_of(options)]
+    print_table(['batch', 'build', "the leader's instructions per transfer", "all members'"], rows)
 
 
 def main() -> None:
@@ -172,10 +158,9 @@ def main() -> None:
     latency.add_argument('--seconds', type=positive, default=12, help='length of a run')
     restart = add_command('restart', measure_restarts, 'measure the memory of one busy member, and its restart after a kill')
     restart.add_argument('--transfers', type=positive, default=2_000_000, help='transfers before the kill')
-    counts = add_command('instructions', count_instructions, "count one member's instructions with callgrind")
+    counts = add_command('instructions', count_instructions, "count the members' instructions with callgrind")
     counts.add_argument('--transfers', type=positive, default=200_000, help='transfers in batches; a fifth of them are sent singly')
-    counts.add_argument('slow_clock', metavar='SLOW_CLOCK', type=Path, help='build/property_tests/bench/service/libslow_clock.so')
-    counts.add_argument('--profiles', type=Path, help="keep callgrind's files in this directory")
+    callgrind.add_counting_flags(counts)
     for command in peers, latency, counts:
         command.add_argument('--containers', type=Path, metavar='CONTAINER_LEDGERD', help='also run the ledger without tables')
         command.add_argument('--batches', type=int, nargs='+', choices=CLIENTS, default=list(CLIENTS), help='transfers per request')

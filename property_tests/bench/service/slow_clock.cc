@@ -9,7 +9,7 @@
 
 // NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name)
 extern "C" int clock_gettime(clockid_t clock, timespec* time) noexcept {
-  constexpr std::int64_t kSlowdown = 20;  // as in property_tests/bench/service/ledger.py
+  constexpr std::int64_t kSlowdown = 20;  // as in property_tests/bench/service/callgrind.py
   constexpr std::int64_t kSecond = 1'000'000'000;
   const auto result = static_cast<int>(::syscall(SYS_clock_gettime, clock, time));
   if (result != 0 || (clock != CLOCK_MONOTONIC && clock != CLOCK_MONOTONIC_COARSE)) return result;
