@@ -8,8 +8,7 @@ namespace sim::inline lockstep_internal {
 void CommittedLog::on_start(std::string_view name) { members_[std::string(name)] = base::LogIndex(); }
 
 void CommittedLog::on_event(std::string_view name, const io::Event& event) {
-  const auto* appended = std::get_if<io::Appended>(&event);
-  if (appended != nullptr && listener_ != nullptr) listener_->on_appended(name, *appended);
+  if (listener_ != nullptr) listener_->on_event(name, event);
   const auto* committed = std::get_if<io::Committed>(&event);
   const auto* applied = std::get_if<io::Applied>(&event);
   const auto* recovered = std::get_if<io::Recovered>(&event);

@@ -24,8 +24,8 @@ namespace sim::inline lockstep_internal {
 class CommittedListener {
  public:
   virtual void on_committed(const base::Entry& entry) = 0;
-  // Each time that a member appends an entry, which may never be committed.
-  virtual void on_appended(std::string_view /*member*/, const io::Appended& /*entry*/) {}
+  // Each event of each member, before the other functions hear of it.
+  virtual void on_event(std::string_view /*member*/, const io::Event& /*event*/) {}
   // Each time that a member has applied a committed entry.
   virtual void on_applied(std::string_view /*member*/, base::LogIndex /*index*/) {}
   // Likewise, with the state hash that the entry has left.

@@ -10,9 +10,9 @@ sim_service_lib = static_library('lockstep_sim_service',
   'clients/call_relay.cc', 'clients/client_program.cc', 'clients/client_streams.cc', 'oracles/inspection.cc', 'oracles/oracle.cc', 'oracles/outbox_oracle.cc', 'scenario/outside.cc', 'model/replay.cc', 'scenario/scenario.cc',
   'scenario/sizes.cc', 'oracles/stream_oracle.cc', 'scenario/describer.cc',
   'oracles/change_comparison.cc', 'operators/copy_taker.cc', 'operators/crash_operator.cc', 'oracles/crash_oracle.cc', 'scenario/divergence.cc', 'operators/handler_bugs.cc',
-  'operators/editors.cc', 'model/exceptions.cc', 'oracles/limit_oracle.cc', 'model/replay_keys.cc', 'model/replay_schema.cc', 'operators/wrong_build.cc',
+  'operators/editors.cc', 'operators/leader_movers.cc', 'model/exceptions.cc', 'oracles/limit_oracle.cc', 'model/replay_keys.cc', 'model/replay_schema.cc', 'operators/wrong_build.cc',
   'oracles/backups.cc', 'scenario/members.cc', 'model/replay_work.cc', 'oracles/restored_service.cc', 'scenario/service_run.cc',
-  'model/upgrades_in_turn.cc', 'oracles/wait_oracle.cc', 'oracles/work_oracle.cc',
+  'model/upgrades_in_turn.cc', 'oracles/switch_oracle.cc', 'oracles/wait_oracle.cc', 'oracles/work_oracle.cc',
   kwargs: judge_settings, dependencies: sim_service_deps)
 sim_service_dep = declare_dependency(link_with: [sim_service_lib, reference_lib], include_directories: root_inc, dependencies: sim_service_deps)
 

@@ -280,7 +280,8 @@ class Rehearsal {
   base::Status compare_with_outcome(Replay& replay, const replica::Command& command) {
     service::Machine& machine = machine_of(replay);
     const std::optional<service::LoggedOutcome> recorded = service::decode_outcome(command.bytes);
-    if (!recorded || recorded->based_on != machine.header().write_count) return {};  // it is void
+    // An outcome of another state cannot be compared. The replay logs that, as the members did.
+    if (!recorded || recorded->based_on != machine.header().write_count) return {};
     // The archive does not say how much space the leader had.
     if (recorded->answer == refusal_for_space_.encoded()) return {};
 

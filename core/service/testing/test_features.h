@@ -77,7 +77,9 @@ class Features : public lockstep::Service {
 
   Row erase(lockstep::Write& /*at*/, const Row& request) {
     rows.erase(request.key());
-    return {};
+    Row left;
+    left.set_count(static_cast<std::uint32_t>(rows.size()));
+    return left;
   }
 
   lockstep::OrWait<Row> take(lockstep::Write& at, const Row& request) {

@@ -117,14 +117,16 @@ bool HandlerBugs::strike(std::uint32_t member, std::uint32_t build, const ::serv
   if (bug == bugs_.end()) return kill_innocently(member, handler);
 
   ++oracle_.counts()["handler_crashes_in_" + std::string(handler.kind)];
-  const bool is_killed = bug->kind == BugKind::memory || bug->kind == BugKind::read_memory;
+  // A client soon gives up, but work comes back until its crash is counted.
+  const bool is_too_large = (bug->kind == BugKind::memory || bug->kind == BugKind::timer) && base::mix64(plan_.seed, bug->request) % 2 == 0;
+  const bool is_killed = bug->kind == BugKind::memory || bug->kind == BugKind::read_memory || is_too_large;
   if (!is_killed && write_crash_record(disk, *handler.record)) {  // the disk has its own faults
     note.memory = {};
     crashes_.on_deaths_settled(member);
     crashes_.on_crash(handler.name, *handler.record);
     if (handler.record->is_of_command()) written_[member].insert(*handler.record);
   } else {
-    if (bug->kind == BugKind::memory && base::mix64(plan_.seed, bug->request) % 2 == 0) begin_storing(note, *handler.record);
+    if (is_too_large) begin_storing(note, *handler.record);
     crashes_.on_death_without_record(member, *handler.record);
   }
   has_just_crashed_.insert(member);

@@ -18,6 +18,8 @@ namespace sim::service::inline lockstep_internal {
 namespace {
 
 constexpr std::string_view kWrongBuildKey = "a key of a wrong build";
+constexpr base::Duration kSlowComparisonStep = std::chrono::milliseconds(700);
+constexpr std::uint64_t kSlowComparisonStepsMax = 6;
 // The names are in the order of WrongBuild::Kind.
 constexpr std::array<const char*, WrongBuild::kKindCount> kWrongBuildNames = {"type",  "method", "skipped_step", "cleaned",
                                                                               "write", "index",  "late_hook"};
@@ -39,7 +41,19 @@ const io::World& WrongBuild::wrap(const io::World& machine) {
   if (kind_ != Kind::write && !has_one_wrong_row_) return machine;
   machine_ = &machine;
   io::Observer& observer = *this;
-  return world_.emplace(io::World{machine.clock, machine.loop, machine.disk, machine.network, machine.random, machine.workers, observer});
+  io::Clock& clock = is_slow_ ? *this : machine.clock;
+  return world_.emplace(io::World{clock, machine.loop, machine.disk, machine.network, machine.random, machine.workers, observer});
+}
+
+void WrongBuild::slow_down(::service::Limits& limits) {
+  is_slow_ = true;
+  limits.comparison_slice_steps = 1;
+}
+
+void WrongBuild::arm(io::Timer& timer, base::Instant at) {
+  const bool is_next_slice = compared_at_ == at;
+  if (is_next_slice) compared_at_.reset();
+  machine_->clock.arm(timer, is_next_slice ? at + kSlowComparisonStep : at);
 }
 
 void WrongBuild::change(Definition& definition, const io::World& world) {
@@ -80,6 +94,7 @@ void WrongBuild::change(Definition& definition, const io::World& world) {
       for (lockstep::detail::IndexDefinition& index : definition.indexes) {
         if (!definition.migrations.empty()) break;
         index.prefix_of = [this, &definition, right = index.prefix_of](std::string_view value) -> std::optional<std::string> {
+          if (is_slow_ && definition.run.rows == nullptr && ++slow_step_count_ <= kSlowComparisonStepsMax) compared_at_ = now();
           if (definition.run.rows != nullptr || (wrong_row_ && value != wrong_row_->value)) return right(value);
           must_refuse_ = true;
           if (wrong_row_ && wrong_row_->is_omitted && right(value)) return std::nullopt;

@@ -9,13 +9,14 @@
 #include <string>
 #include <string_view>
 
+#include "core/service/batch_limits.h"
 #include "core/service/crash/applied_note.h"
 #include "io/world.h"
 #include "sim/service/oracles/oracle.h"
 
 namespace sim::service::inline lockstep_internal {
 
-class WrongBuild final : private io::Observer {
+class WrongBuild final : private io::Observer, private io::Clock {
  public:
   static constexpr std::string_view kName = "builds";
   static constexpr std::string_view kPromise = "a member refuses a build that does not fit its data, before it changes anything";
@@ -39,6 +40,8 @@ class WrongBuild final : private io::Observer {
 
   // A wrong index function then differs for one row: of the member's store, or of the first snapshot that arrives before it serves.
   void limit_to_one_row() { has_one_wrong_row_ = true; }
+  // The comparison then takes seconds, as for a large store, so the member may be elected meanwhile. Requires: limit_to_one_row().
+  void slow_down(::service::Limits& limits);
 
   const io::World& wrap(const io::World& machine);
   // Makes the right build wrong.
@@ -56,6 +59,10 @@ class WrongBuild final : private io::Observer {
   void log(io::Level level, std::string_view message, std::span<const io::LogField> fields) override {
     machine_->observer.log(level, message, fields);
   }
+  base::Instant now() const override { return machine_->clock.now(); }
+  base::WallTime wall_now() const override { return machine_->clock.wall_now(); }
+  void arm(io::Timer& timer, base::Instant at) override;
+  void disarm(io::Timer& /*timer*/) override {}  // the machine's clock has all timers
   void on_snapshot(base::LogIndex last);
   void choose_wrong_row(base::LogIndex stored);
   bool must_find_wrong_row() const;
@@ -82,6 +89,9 @@ class WrongBuild final : private io::Observer {
   std::optional<WrongRow> wrong_row_;
   std::uint64_t snapshot_count_ = 0;
   bool is_ready_ = false;
+  bool is_slow_ = false;
+  std::uint64_t slow_step_count_ = 0;
+  std::optional<base::Instant> compared_at_;  // the turn of the last step of a slow comparison, until that waits for its next slice
 
   std::uint64_t last_wrong_write_ = 0;  // lockstep::Write::index
   bool is_replaying_wrongly_ = false;

@@ -17,6 +17,7 @@
 #include "sim/service/oracles/change_comparison.h"
 #include "sim/service/oracles/crash_oracle.h"
 #include "sim/service/oracles/inspection.h"
+#include "sim/service/oracles/switch_oracle.h"
 #include "sim/service/scenario/sizes.h"
 
 namespace sim::service::inline lockstep_internal {
@@ -80,6 +81,7 @@ std::string_view ServiceOracle::promise(std::string_view oracle) {
   if (oracle == WrongBuild::kName) return WrongBuild::kPromise;
   if (oracle == WorkOracle::kName) return WorkOracle::kPromise;
   if (oracle == LimitOracle::kName) return LimitOracle::kPromise;
+  if (oracle == SwitchOracle::kName) return SwitchOracle::kPromise;
   if (oracle == StreamCheck::kName) return StreamCheck::kPromise;
   if (oracle == OutboxOracle::kName) return OutboxOracle::kPromise;
   return oracle == ActionRun::kName ? ActionRun::kPromise : Reference::promise(oracle);

@@ -27,6 +27,7 @@
 #include "sim/service/model/draw.h"
 #include "sim/service/operators/crash_operator.h"
 #include "sim/service/operators/editors.h"
+#include "sim/service/operators/leader_movers.h"
 #include "sim/service/scenario/divergence.h"
 #include "sim/service/scenario/lineages.h"
 #include "sim/service/scenario/members.h"
@@ -209,6 +210,7 @@ class ServiceScenario final : public Scenario {
     if (covers_all_versions) draw_old_version(decisions, plan);
     if (plan.scenario == "single" || plan.scenario == "cluster") add_unhindered_waits(workload_, decisions, plan);
     if (versions.oldest < versions.newest || size_or(plan, kOldLevelSize, 0) > 0) draw_service_finalizer(decisions, plan);
+    if (plan.scenario == "cluster") draw_leader_mover(decisions, plan);
     return plan;
   }
 

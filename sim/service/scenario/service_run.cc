@@ -30,10 +30,12 @@
 #include "sim/service/model/exceptions.h"
 #include "sim/service/operators/crash_operator.h"
 #include "sim/service/operators/editors.h"
+#include "sim/service/operators/leader_movers.h"
 #include "sim/service/oracles/backups.h"
 #include "sim/service/oracles/change_comparison.h"
 #include "sim/service/oracles/inspection.h"
 #include "sim/service/oracles/oracle.h"
+#include "sim/service/oracles/switch_oracle.h"
 #include "sim/service/scenario/describer.h"
 #include "sim/service/scenario/members.h"
 
@@ -152,6 +154,7 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     add_kind<RoundClients>(plan, std::vector{close_no_session()});
     add_kind<CrashOperators>(CrashOperators::Context{plan, bugs_, crashes_, oracle_});
     add_kind<Editors>(Editors::Context{plan, workload_, oracle_});
+    add_kind<LeaderMovers>(plan);
     spans_ = &add_kind<SpanClients>(plan, traced_service(definition), findings);
     clients_ = &add_kind<WorkloadClients>(ClientContext{plan, workload, oracle_, findings});
   }
@@ -275,7 +278,10 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     if (draw(5) % 10 == 0) kind = WrongBuild::Kind::late_hook;
     events.wrong_build = WrongBuild::make(kind, notes.in_memory.read(), oracle_, findings_);
     if (events.wrong_build == nullptr) return;
-    if (kind == WrongBuild::Kind::index && size_or(plan_, kOneWrongRowSize, 0) > 0) events.wrong_build->limit_to_one_row();
+    if (kind == WrongBuild::Kind::index && size_or(plan_, kOneWrongRowSize, 0) > 0) {
+      events.wrong_build->limit_to_one_row();
+      if (draw(6) % 4 != 0) events.wrong_build->slow_down(settings.options.limits);
+    }
     settings.options.libraries = "wrong " + std::to_string(draw(4));
     events.on_change = [wrong = events.wrong_build, right = events.on_change](const std::string& table, std::string_view key, auto value) {
       if (wrong->on_change(key)) right(table, key, value);
@@ -312,13 +318,17 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
   void replay(const base::Entry& entry) override {
     crashes_.on_committed(entry);
     oracle_.on_committed(entry, now());
+    switch_.on_committed(entry.id.index, node::Level{oracle_.replay().level()});
   }
 
-  void on_appended(std::string_view name, const io::Appended& entry) override {
+  void on_event(std::string_view name, const io::Event& event) override {
+    switch_.on_event(name, event);
+    const auto* const entry = std::get_if<io::Appended>(&event);
+    if (entry == nullptr) return;
     for (std::uint32_t member = 0; has_crashes_ && member < machines_of(plan_); ++member) {
       if (member_name(member) == name) bugs_.check_records(member);
     }
-    oracle_.limits().on_appended(name, entry.id);
+    oracle_.limits().on_appended(name, entry->id);
   }
 
   void on_applied(std::string_view name, base::LogIndex index) override {
@@ -403,6 +413,7 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
   Findings& findings_;
   ServiceOracle oracle_;
   CrashOracle crashes_{machines_of(plan_), findings_, oracle_.counts()};
+  SwitchOracle switch_{findings_, oracle_.counts()};
   HandlerBugs bugs_{plan_, oracle_, crashes_, exceptions_, [this] { return now(); }};
   base::LogIndex grown_until_;  // the last entry whose rows growth_of() has counted
   ChangeComparison changes_{workload_.definition()};
