@@ -21,10 +21,12 @@ std::string_view stored_part(const Answer& answer, const EarlierRules* earlier) 
   return earlier == nullptr ? answer.encoded_without_quotation() : answer.encoded();
 }
 
-// A key does not remember such an answer, because a retry must succeed once the handler is enabled again.
-bool is_from_disabled_handler(const Answer& answer) {
-  return answer.is(Answer::Kind::error) &&
-         (answer.is_error(handler_disabled()) || answer.is_error(request_refused()) || answer.is_error(request_crashed()));
+// A key does not remember such an answer, because a retry must succeed once the handler is enabled again, or the upgrade is finalized.
+bool is_temporary(const EntryContext& entry) {
+  const Answer& answer = entry.answer;
+  if (!answer.is(Answer::Kind::error)) return false;
+  if (entry.place == RunPlace::before_log && answer.payload().ends_with("finish the upgrade before using it")) return true;
+  return answer.is_error(handler_disabled()) || answer.is_error(request_refused()) || answer.is_error(request_crashed());
 }
 
 }  // namespace
@@ -77,7 +79,7 @@ void Calls::remember(EntryContext& entry, Sessions& sessions, IdempotencyKeys& k
   if (answer.is(Answer::Kind::wait)) {
     if (command.session != 0) sessions.renew_if_needed(command.session);
   } else if (command.key) {
-    if (!is_from_disabled_handler(answer)) keys.end_write(command, entry.caller, stored_part(answer, entry.earlier));
+    if (!is_temporary(entry)) keys.end_write(command, entry.caller, stored_part(answer, entry.earlier));
   } else if (command.session != 0) {
     sessions.end_write(command, stored_part(answer, entry.earlier));
   }

@@ -202,24 +202,35 @@ TEST_CASE("fast runs soon clear a handler that was slow once, but not one that w
   }
 }
 
-TEST_CASE("a write to a table that the stored schema lacks fails") {
-  struct WithTable : Script {
+TEST_CASE("a write to a table that the stored schema lacks fails, and its idempotency key does not store that") {
+  struct WithKeys : Script {
+    WithKeys() { idempotency_keys(lockstep::since(1)); }
+  };
+  struct WithTable : WithKeys {
     WithTable() {
       custom = [this](Script& /*script*/, lockstep::Write& /*at*/) {
         added.put("a", "1");
-        return "";
+        return "added";
       };
     }
     lockstep::Table<std::string, std::string> added{this, "added"};
   };
   ScriptCluster cluster(1);
   cluster[0].options.config.finalizes_manually = true;
+  cluster[0].make_service = [] { return std::make_unique<WithKeys>(); };
   cluster.start();
   cluster.sim.run_for(10s);
   cluster[0].crash();
   cluster[0].make_service = [] { return std::make_unique<WithTable>(); };
   cluster.start();
-  CHECK(cluster.write(0, "custom").starts_with("FAILED_PRECONDITION: lockstep: the table \"added\" is new"));
+  const rpc::CallOptions keyed{std::nullopt, {{"idempotency-key", "k"}}};
+  CHECK(cluster.write(0, "custom", keyed).starts_with("FAILED_PRECONDITION: lockstep: the table \"added\" is new"));
+
+  cluster[0].crash();
+  cluster[0].options.config.finalizes_manually = false;
+  cluster.start();
+  cluster.sim.run_for(10s);
+  CHECK_EQ(cluster.write(0, "custom", keyed), "added");
 }
 
 TEST_CASE("the feature level does not rise to 23 while the members' states differ") {
