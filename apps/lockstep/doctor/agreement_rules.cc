@@ -33,13 +33,31 @@ void judge_versions(const ClusterFacts& facts, Findings& findings) {
                       {show_status(facts)}});
 }
 
+// A fix has no version. Other shared libraries make another build too, so this is only advice.
+void judge_builds(const ClusterFacts& facts, Findings& findings) {
+  std::map<std::string, std::vector<std::string>> names;  // by build
+  for (const MemberFacts& member : facts.members) {
+    if (!member.answer) continue;
+    for (const Metrics::Sample& info : member.answer->metrics.all("lockstep_service_info"))
+      names[std::string(info.label("build"))].push_back(name_of(member.listed));
+  }
+  if (names.size() < 2) return;
+  std::vector<std::string> seen;
+  seen.reserve(names.size());
+  for (const auto& [build, members] : names) seen.push_back((build.empty() ? "an earlier release" : build) + ": " + base::joined(members));
+  findings.push_back({.cause = Cause::builds_differ,
+                      .what = "The members run different builds, so a write behaves as in the build that leads",
+                      .seen = base::joined(seen, "; "),
+                      .todo = "Finish the deployment. If all members have the same program, their shared libraries differ"});
+}
+
 void judge_service_versions(const ClusterFacts& facts, const ServiceFacts& service, Findings& findings) {
   std::map<std::string, std::vector<std::string>> names;  // by version
   for (const MemberFacts& member : facts.members) {
     if (!member.answer || !member.answer->service || member.answer->service->name != service.name) continue;
     names[member.answer->service->version].push_back(name_of(member.listed));
   }
-  if (names.size() < 2) return;
+  if (names.size() < 2) return judge_builds(facts, findings);
   std::vector<std::string> seen;
   seen.reserve(names.size());
   for (const auto& [version, members] : names) seen.push_back("version " + version + ": " + base::joined(members));
@@ -86,7 +104,7 @@ void judge_level(const ClusterFacts& facts, Findings& findings) {
 
   Finding held{.cause = Cause::unfinalized,
                .what = "An upgrade is not finalized, so its new features are off",
-               .seen = "members run a build that the cluster has not adopted",
+               .seen = "members run a build that the cluster has not adopted, and a write fails if it uses a new table",
                .todo = "Finalize it once all members run that build and you no longer want to roll back",
                .commands = {upgrade_command(facts, "status"), upgrade_command(facts, "finalize")}};
   for (const MemberFacts& member : facts.members) {

@@ -61,6 +61,7 @@ constexpr std::array<std::string_view, kCauseCount> kWords = {
     "standby",
     "number-of-voters",
     "unfinalized",
+    "builds-differ",
     "earlier-level",
     "open-to-all",
     "open-pages",

@@ -71,6 +71,7 @@ enum class Cause : std::uint8_t {
   standby,
   number_of_voters,
   unfinalized,
+  builds_differ,
   earlier_level,
   open_to_all,
   open_pages,

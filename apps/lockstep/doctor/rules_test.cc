@@ -314,6 +314,12 @@ TEST_CASE("the problems of a service get advice that applies to a service") {
        "rejects writes that add data"},
       {"a rolling upgrade", [](ClusterFacts& facts) { answer_of(facts, 1).service->version = "2"; }, "versions-differ",
        "version 1: m1, m3; version 2: m2"},
+      {"a fix on some members",
+       [](ClusterFacts& facts) {
+         set_metrics(facts, 0, "lockstep_service_info{build=\"0a\"} 1\n");
+         for (const std::size_t other : {1U, 2U}) set_metrics(facts, other, "lockstep_service_info{build=\"0b\"} 1\n");
+       },
+       "builds-differ", "0a: m1; 0b: m2, m3"},
       {"the metrics of one are unreadable", [](ClusterFacts& facts) { facts.answers[0].service = answer_of(facts, 0).service.emplace(); },
        "", "3 members of jobs.Queue"},
       {"another service",

@@ -34,7 +34,7 @@ std::string_view cause_text(FailureCause cause) {
     case FailureCause::wait:
       return "it waits for an index, a migration or an earlier hook; if the next version abandons that migration, discard the hook";
   }
-  return "its handler has failed, and the members have logged the error";
+  return "its handler has failed, and the member that led has logged the error";
 }
 
 std::string parked_text(const std::string& reason) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/format.h"
 #include "core/node/gateway/json_gateway.h"
 #include "core/node/log/log_api.h"
 #include "core/node/maintenance/corrupt_alarm.h"
@@ -258,8 +259,9 @@ void RunningService::add_to(node::ClientPort& port) {
 void RunningService::add_metrics(node::MetricsText& text) {
   Machine& machine = context_.machine;
   const lockstep::detail::Definition& definition = machine.schema().definition();
-  text.gauge("lockstep_service_info", "The service and the version that this member runs, in labels.", 1,
-             {{"service", definition.name}, {"version", std::to_string(definition.version)}});
+  text.gauge(
+      "lockstep_service_info", "The service, its version and a hash of the build that this member runs, in labels.", 1,
+      {{"service", definition.name}, {"version", std::to_string(definition.version)}, {"build", base::format("{:016x}", machine.build())}});
   text.gauge("lockstep_service_version", "The version of the service that all members run.", machine.header().version);
   text.gauge("lockstep_service_schema_generation", "How often the cluster has stored a schema; 0 if it has none yet.",
              machine.stored_schema() != nullptr ? machine.stored_schema()->generation : 0);
