@@ -252,6 +252,7 @@ class Rehearsal {
 
     if (differing_count_ == 0) base::println("This build gives the members' changes and responses for all {} commands.", command_count_);
     else base::println("This build differs from the members' in {} of {} commands.", differing_count_, command_count_);
+    if (has_met_crashes_) base::println("The rehearsal has not run the requests and the work that the members refused after a crash.");
     if (stopped_at_) base::println("The rehearsal has stopped at entry {}, which has no outcome to continue from.", to_text(*stopped_at_));
     return differing_count_ == 0 ? 0 : kBuildsDiffer;
   }
@@ -285,6 +286,7 @@ class Rehearsal {
     // The archive does not say how much space the leader had.
     if (recorded->answer == refusal_for_space_.encoded()) return {};
 
+    has_met_crashes_ = has_met_crashes_ || machine.crash_tables().has_crashes();
     const base::Result<std::string> evaluated = machine.evaluate_aside(command);
     if (!evaluated) return base::fail(evaluated.error());
     const service::LoggedOutcome ours = *service::decode_outcome(*evaluated);
@@ -362,6 +364,7 @@ class Rehearsal {
 
   std::uint64_t command_count_ = 0;
   std::uint64_t differing_count_ = 0;
+  bool has_met_crashes_ = false;
   std::optional<base::LogIndex> stopped_at_;
   std::optional<base::LogIndex> lacks_other_;  // the entry that would have needed --against
 };
