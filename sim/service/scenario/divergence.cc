@@ -204,7 +204,7 @@ class DivergenceMember final : public io::sim::Program, io::Observer, node::Serv
     if (time == base::Duration()) return;
     ++run_.counts["slow_handler_runs"];
     clock_.spend(time);
-    node_.host().pause_until(node_.host().now() + time);
+    node_.host().spend(time);
   }
 
   void on_event(const io::Event& event) override {
