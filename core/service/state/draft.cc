@@ -19,8 +19,6 @@ using lockstep::detail::Seek;
 
 bool is_backward(Seek where) { return where == Seek::before || where == Seek::last; }
 
-int added_count_of(const Draft::Change& change) { return static_cast<int>(change.is_put) - static_cast<int>(change.existed); }
-
 }  // namespace
 
 // Abseil seeds the hash of its own view in each process, so that clients cannot choose keys that collide.
@@ -39,8 +37,27 @@ const Draft::Change* Draft::newest(TableId table, std::string_view key) const {
   return found != newest_.end() ? found->change : nullptr;
 }
 
+// Only the oldest change of a key lacks the answer, and no change that is applied before it touches that key.
+bool Draft::has_existed(const Change& change) const {
+  return change.existed ? *change.existed : applied_.contains(change.table, change.key());
+}
+
+void Draft::count(const Change& change) const {
+  change.existed = has_existed(change);
+  tables_[change.table].added_count += added_count_of(change);
+}
+
+void Draft::begin_counting(TableId table) const {
+  if (std::exchange(tables_[table].is_counted, true)) return;
+  for (const Change& change : changes_) {
+    if (change.table == table) count(change);
+  }
+}
+
 std::size_t Draft::size(TableId table) const {
-  return static_cast<std::size_t>(static_cast<std::int64_t>(applied_.size(table)) + (has_changes(table) ? tables_[table].added_count : 0));
+  if (!has_changes(table)) return applied_.size(table);
+  begin_counting(table);
+  return static_cast<std::size_t>(static_cast<std::int64_t>(applied_.size(table)) + tables_[table].added_count);
 }
 
 bool Draft::contains(TableId table, std::string_view key) const {
@@ -88,6 +105,7 @@ std::optional<std::string> Draft::seek_created(TableId table, std::string_view k
 }
 
 void Draft::begin_scans(TableId table) const {
+  begin_counting(table);
   tables_[table].is_scanned = true;
   for (const Change& change : changes_) {
     if (change.table == table && change.is_put && change.is_newest) tables_[table].created.emplace(change.key());
@@ -125,14 +143,14 @@ void Draft::add(TableId table, std::string_view key, std::string_view value, boo
     change.is_cached = change.previous->is_cached;
   } else {
     change.is_cached = is_put && applied_.cache().peek(table, key) != nullptr;
-    change.existed = !is_put || change.is_cached || applied_.contains(table, key);
+    if (!is_put || change.is_cached) change.existed = true;
   }
 
   if (table >= tables_.size()) tables_.resize(table + 1);
   Table& own = tables_[table];
   ++own.change_count;
-  own.added_count += added_count_of(change);
-  if (own.is_scanned && !change.existed) own.created.emplace(key);
+  if (own.is_counted) count(change);
+  if (own.is_scanned && !has_existed(change)) own.created.emplace(key);
   if (own.is_scanned && !is_put) own.created.erase(change.key());
   ++open_count_;
   row_bytes_ += change.row.size();
@@ -142,8 +160,9 @@ void Draft::add(TableId table, std::string_view key, std::string_view value, boo
 void Draft::forget(const Change& change) {
   Table& own = tables_[change.table];
   --own.change_count;
-  own.added_count -= added_count_of(change);
   row_bytes_ -= change.row.size();
+  if (!own.is_counted) return;
+  own.added_count -= added_count_of(change);
   if (!own.is_scanned || added_count_of(change) == 0) return;
   for (auto& jumps : own.jumps) jumps.clear();
 }
@@ -160,7 +179,7 @@ void Draft::roll_back() {
       newest_.erase(slot);
     }
     if (Table& own = tables_[change.table]; own.is_scanned) {
-      if (change.previous != nullptr && change.existed) own.created.emplace(change.key());
+      if (change.previous != nullptr && has_existed(change)) own.created.emplace(change.key());
       else own.created.erase(change.key());
     }
     changes_.pop_back();
@@ -210,7 +229,7 @@ base::Result<std::size_t> Draft::added_bytes(const std::function<bool(TableId)>&
   }
   for (const Change& change : open_changes()) {
     if (added == 0) break;
-    if (!change.existed || !counts(change.table)) continue;
+    if (!counts(change.table) || !has_existed(change)) continue;
     const base::Result<std::optional<std::string_view>> replaced =
         change.previous != nullptr ? std::optional(change.previous->value()) : applied_.get(change.table, change.key());
     if (!replaced) return base::fail(replaced.error());
@@ -225,7 +244,8 @@ void Draft::check_invariants() const {
   for (const Table& table : tables_) {
     change_count += table.change_count;
     ASSERT(table.created.size() <= table.change_count);
-    ASSERT(table.change_count > 0 || table.added_count == 0);
+    ASSERT((table.is_counted && table.change_count > 0) || table.added_count == 0);
+    ASSERT(table.is_counted || !table.is_scanned);
   }
   ASSERT(change_count == changes_.size());
   ASSERT(newest_.size() <= changes_.size());

@@ -9,6 +9,7 @@
 //   - The applied rows change only by this draft's oldest changes, and drop_applied() follows each time. Otherwise it must be empty.
 //   - The hash table has the newest change of each key. Only tables that are scanned also have an ordered set, of the keys that the
 //     changes have created, because ordering all of them would cost a leader half as much again.
+//   - A put searches the applied keys only if its table is *counted*, which the first size() or seek() on its changes makes it.
 #pragma once
 
 #include <cstdint>  // Debian 12's Abseil needs it, and does not include it
@@ -49,9 +50,9 @@ class Draft final : public TableKeys {
     Change* previous = nullptr;  // of the same key; valid only in the open transaction
     std::uint32_t table = 0;
     bool is_put = false;
-    bool existed = false;    // the key, before this change
-    bool is_cached = false;  // the applied row was in the cache when the key's first change was made
-    bool is_newest = true;   // of its key
+    bool is_cached = false;               // the applied row was in the cache when the key's first change was made
+    bool is_newest = true;                // of its key
+    mutable std::optional<bool> existed;  // the key, before this change; nullopt: as in the applied table, which is not counted
   };
 
   // `tables` outlives it.
@@ -97,7 +98,8 @@ class Draft final : public TableKeys {
  private:
   struct Table {
     std::size_t change_count = 0;
-    std::int64_t added_count = 0;  // its size, minus that of the applied table
+    mutable bool is_counted = false;
+    mutable std::int64_t added_count = 0;  // if it is counted: its size, minus that of the applied table
     // These fields only make seek() faster.
     mutable bool is_scanned = false;
     // If it is scanned: the keys that changes have created, and perhaps others whose newest change is a put.
@@ -133,6 +135,11 @@ class Draft final : public TableKeys {
   const Change* newest(TableId table, std::string_view key) const;
   void add(TableId table, std::string_view key, std::string_view value, bool is_put);
   void forget(const Change& change);
+  // These two require that the change is not applied yet, unless its table is counted.
+  bool has_existed(const Change& change) const;
+  int added_count_of(const Change& change) const { return static_cast<int>(change.is_put) - static_cast<int>(has_existed(change)); }
+  void count(const Change& change) const;
+  void begin_counting(TableId table) const;
   void begin_scans(TableId table) const;
   std::optional<std::string> seek_created(TableId table, std::string_view key, lockstep::detail::Seek where) const;
   std::optional<std::string> seek_applied(TableId table, std::string_view key, lockstep::detail::Seek where) const;

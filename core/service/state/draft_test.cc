@@ -26,7 +26,7 @@ std::optional<std::string> seek_in(const RowMap& rows, const std::string& key, S
 void apply_oldest(StoreOfTables& store, Draft& draft) {
   const Draft::Change& change = draft.changes().front();
   const std::string key(change.key());
-  REQUIRE_EQ(store.tables().contains(0, key), change.existed);
+  if (change.existed) REQUIRE_EQ(store.tables().contains(0, key), *change.existed);
   if (change.is_put) store.put_in_entry(key, std::string(change.value()), 0, change.is_cached);
   else store.tables().erase(0, key);
   store.commit();
@@ -50,7 +50,8 @@ TEST_CASE("a draft reads as a map does, while its transactions commit, roll back
         else if (choice % 16 < 10) REQUIRE(draft.get(0, key).value() == (rows.contains(key) ? std::optional(rows[key]) : std::nullopt));
         else if (transaction >= seed) REQUIRE(draft.seek(0, key, Seek(choice / 4096 % 4)) == seek_in(rows, key, Seek(choice / 4096 % 4)));
         REQUIRE_EQ(draft.contains(0, key), rows.contains(key));
-        REQUIRE_EQ(draft.size(0), rows.size());
+        // The first size() comes before the first seek() or after it.
+        if (transaction >= seed * 7 % 60) REQUIRE_EQ(draft.size(0), rows.size());
       }
       REQUIRE_EQ(draft.growth(1), std::ssize(rows) - std::ssize(committed));
       if (draw / 16 % 4 == 0) draft.roll_back();
