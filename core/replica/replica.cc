@@ -112,7 +112,10 @@ void Replica::hasten_election(std::uint32_t ticks) {
   driver_.wake();
 }
 
-std::uint64_t Replica::record_overhead_bytes(std::string_view user) { return encode_command({0, user, 0}, {}).size(); }
+std::uint64_t Replica::record_overhead_bytes(std::string_view user) {
+  static const std::uint64_t kWithoutUser = encode_command({0, {}, 0}, {}).size();
+  return kWithoutUser + user.size();
+}
 
 const raft::Configuration& Replica::configuration() const {
   ASSERT(driver_.has_raft());

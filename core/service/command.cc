@@ -1,5 +1,6 @@
 #include "core/service/command.h"
 
+#include <array>
 #include <utility>
 
 #include "core/base/assert.h"
@@ -15,6 +16,9 @@ namespace {
 // No protobuf message begins with these bytes, because no field has the number zero.
 constexpr char kFingerprintMarker = '\0';
 constexpr char kFieldsHashMarker = '\1';
+
+// A command begins with its kind and its stamp.
+constexpr std::size_t kStampEnd = 1 + 2 * sizeof(std::uint64_t);
 
 // The author of a CrashCommand.
 constexpr std::uint64_t kByCluster = 1;
@@ -61,12 +65,15 @@ bool is_call(std::string_view bytes) {
 }
 
 std::string encode(const Command& command) {
-  std::string bytes(1 + 2 * sizeof(std::uint64_t), static_cast<char>(command.kind));
-  write_stamp(bytes, command.stamp);
-  base::append_varint(bytes, command.session);
-  base::append_varint(bytes, command.number);
-  base::append_varint(bytes, command.name.size());
-  bytes.append(command.name);
+  std::array<char, kStampEnd + 3 * base::kVarintBytesMax> head{static_cast<char>(command.kind)};
+  write_stamp(head, command.stamp);
+  char* end = head.data() + kStampEnd;
+  for (const std::uint64_t number : {command.session, command.number, std::uint64_t{command.name.size()}})
+    end = base::put_varint(end, number);
+
+  std::string bytes;
+  bytes.reserve(head.size() + command.name.size() + command.payload.size());
+  bytes.append(std::string_view(head.data(), end)).append(command.name);
   if (command.key) {
     ASSERT(command.kind == CommandKind::call);
     ASSERT(command.session == 0);
@@ -121,6 +128,7 @@ std::optional<Command> decode(std::string_view bytes) {
 void write_stamp(std::span<char> bytes, const Stamp& stamp) {
   std::size_t at = 1;
   for (const std::int64_t number : {stamp.monotonic.since_start().count(), stamp.wall.nanoseconds}) {
+#pragma GCC unroll 8  // into one store
     for (unsigned shift = 0; shift < 64; shift += 8) bytes[at++] = static_cast<char>(number >> shift);
   }
 }

@@ -1,5 +1,7 @@
 #include "core/service/outcome.h"
 
+#include <array>
+
 #include "core/base/assert.h"
 #include "core/base/codec.h"
 #include "core/base/proto_wire.h"
@@ -16,9 +18,18 @@ constexpr std::uint64_t kPutFlag = 1;
 constexpr std::uint64_t kCachedFlag = 2;
 constexpr unsigned kChangeFlagBits = 2;
 
+// It appends once, whereas append_varint() appends each byte by itself.
+template <std::size_t kCount>
+void append_varints(std::string& bytes, const std::array<std::uint64_t, kCount>& numbers) {
+  std::array<char, kCount * base::kVarintBytesMax> encoded{};
+  char* end = encoded.data();
+  for (const std::uint64_t number : numbers) end = base::put_varint(end, number);
+  bytes.append(std::string_view(encoded.data(), end));
+}
+
 void append_sized(std::string& bytes, std::string_view part) {
   base::append_varint(bytes, part.size());
-  bytes.append(part);
+  if (!part.empty()) bytes.append(part);
 }
 
 }  // namespace
@@ -29,9 +40,7 @@ void append_outcome(std::string& bytes, const LoggedOutcome& outcome) {
   bytes.push_back(char{kEntryWithOutcome});
   append_sized(bytes, outcome.command);
   base::ByteWriter(bytes).u64(outcome.build);
-  base::append_varint(bytes, outcome.based_on);
-  base::append_varint(bytes, outcome.write_count);
-  base::append_varint(bytes, outcome.wakes_all ? kWakesAllFlag : 0);
+  append_varints(bytes, std::array{outcome.based_on, outcome.write_count, outcome.wakes_all ? kWakesAllFlag : 0});
   for (const std::string_view part : {outcome.header, outcome.conditions, outcome.answer}) append_sized(bytes, part);
   bytes.append(outcome.changes);
 }

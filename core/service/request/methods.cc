@@ -3,6 +3,8 @@
 #include <optional>
 #include <utility>
 
+#include <google/protobuf/unknown_field_set.h>
+
 #include "core/base/number.h"
 #include "core/base/release.h"
 #include "core/base/utf8.h"
@@ -68,7 +70,10 @@ std::expected<std::string, rpc::Status> admit(CallContext& context, const Call& 
 }  // namespace
 
 Methods::Methods(CallContext& context) : context_(context) {
-  for (const Method& method : context.machine.schema().definition().methods) requests_.emplace_back(method.request->New());
+  for (const Method& method : context.machine.schema().definition().methods) {
+    requests_.emplace_back(method.request->New());
+    flat_requests_.push_back(lockstep::detail::reflection_if_flat(*method.request));
+  }
 }
 
 void Methods::add_to(rpc::Server& server) {
@@ -183,7 +188,8 @@ void Methods::serve_write(std::size_t position, rpc::UnaryCall& call, std::strin
   google::protobuf::Message& message = *requests_[position];
   if (!lockstep::detail::parse_message(request, message)) return call.fail(malformed(*message.GetDescriptor()));
   // A later build knows more fields. It could fail to parse what this one has not checked, or store it with other bytes.
-  message.DiscardUnknownFields();
+  const google::protobuf::Reflection* const flat = flat_requests_[position];
+  if (flat == nullptr || !flat->GetUnknownFields(message).empty()) message.DiscardUnknownFields();
   std::optional<base::Duration> key_lifetime;
   if (command.key) {
     command.fingerprint = exact_fingerprint_of(method.name, request);
@@ -198,7 +204,8 @@ void Methods::serve_write(std::size_t position, rpc::UnaryCall& call, std::strin
   std::string bytes = encode(command);
   const std::size_t header_size = bytes.size();
   // Without unknown fields, protobuf's order is that of the numbers.
-  lockstep::detail::append_message(bytes, message, lockstep::detail::FieldOrder::unknown_last);
+  if (flat != nullptr) lockstep::detail::append_flat_message(bytes, message, *flat, lockstep::detail::FieldOrder::unknown_last);
+  else lockstep::detail::append_message(bytes, message, lockstep::detail::FieldOrder::unknown_last);
   const std::string fault = context_.machine.store().row_check().fault_in_request(method.name, std::string_view(bytes).substr(header_size));
   if (!fault.empty()) return call.fail(failure(rpc::StatusCode::invalid_argument, "earlier builds could not read this request: " + fault));
   writes_.take(context_, writes_).start(call, std::move(caller), std::move(bytes), command.retry_id(), method.may_wait, key_lifetime);

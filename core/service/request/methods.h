@@ -71,6 +71,7 @@ class Methods {
   std::deque<Handler> handlers_;
   std::deque<StreamHandler> stream_handlers_;
   std::vector<std::unique_ptr<google::protobuf::Message>> requests_;  // one per method, reused
+  std::vector<const google::protobuf::Reflection*> flat_requests_;    // likewise; null unless the type is flat (lockstep/encoding.h)
   std::uint64_t opened_count_ = 0;
   node::Pool<EarlyCall> early_calls_;
   node::Pool<WriteCall> writes_;

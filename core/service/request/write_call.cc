@@ -96,7 +96,7 @@ void WriteCall::applied(rpc::UnaryCall& call, std::string encoded) {
     if (passes_trial()) back_off();
     return;
   }
-  if (answer.is_error(command_void())) return back_off();
+  if (answer.is(Answer::Kind::error) && answer.is_error(command_void())) return back_off();
   // The client would conclude that this attempt had no effect.
   if (was_withdrawn_ && answer.is_error(session_expired())) return fail(node::ErrorId::timeout);
   if (answer.quotes_exception()) context_.move_exception_text_to_log(decode(command_)->name, answer);
