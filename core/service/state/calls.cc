@@ -25,7 +25,7 @@ std::string_view stored_part(const Answer& answer, const EarlierRules* earlier) 
 bool is_temporary(const EntryContext& entry) {
   const Answer& answer = entry.answer;
   if (!answer.is(Answer::Kind::error)) return false;
-  if (entry.place == RunPlace::before_log && answer.payload().ends_with("finish the upgrade before using it")) return true;
+  if (entry.rows.has_met_new_table()) return true;
   return answer.is_error(handler_disabled()) || answer.is_error(request_refused()) || answer.is_error(request_crashed());
 }
 

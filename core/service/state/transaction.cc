@@ -115,8 +115,9 @@ void Transaction::put(TableId table, std::string_view key, std::string_view valu
   if (!entry_limit_ || at == nullptr) return;
   check_outcome_size();
   const bool is_of_author = table < schema_.own_table_count() && !schema_.definition().tables[table].is_internal;
-  if (is_of_author && row_check_ != nullptr && row_check_->lacks(table))
-    refuse(lockstep::Code::failed_precondition, table, "is new, and the cluster's schema lacks it; finish the upgrade before using it");
+  if (!is_of_author || row_check_ == nullptr || !row_check_->lacks(table)) return;
+  has_met_new_table_ = true;
+  refuse(lockstep::Code::failed_precondition, table, "is new, and the cluster's schema lacks it; finish the upgrade before using it");
 }
 
 void Transaction::prepare_outcome(std::size_t used_bytes, std::size_t bytes_max) {

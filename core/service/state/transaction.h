@@ -48,6 +48,8 @@ class Transaction final : public lockstep::detail::Rows {
   void prepare_outcome(std::size_t used_bytes, std::size_t bytes_max);
   // Whether that entry would be too large with so many further bytes.
   bool exceeds_entry(std::size_t further_bytes = 0) const;
+  // A handler has failed because the stored schema lacks its table.
+  bool has_met_new_table() const { return has_met_new_table_; }
 
   // The author's tables in which the last handler has started a task.
   const std::vector<TableId>& started_tasks() const { return started_tasks_; }
@@ -82,6 +84,7 @@ class Transaction final : public lockstep::detail::Rows {
   io::Budget& budget_;
   bool may_write_ = true;
   bool has_raw_values_ = false;
+  bool has_met_new_table_ = false;
   struct EntryLimit {
     std::size_t bytes_max = 0;
     std::size_t draft_bytes_max = 0;  // the same limit, in terms of logged_bytes()
