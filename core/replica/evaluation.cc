@@ -32,6 +32,7 @@ bool Evaluation::may_append() const {
 Rate Evaluation::append_slice(const Rate& allowance) {
   using Choice = Proposals::Choice;
   using Kind = Evaluator::Verdict::Kind;
+  ASSERT(may_append());
   // A command that may pass all the held ones must be found, however often they are released.
   if ((!is_searching_ || proposals_.are_all_held()) && std::exchange(may_release_, false)) proposals_.release_held();
   const raft::Raft& raft = driver_.raft();
