@@ -252,7 +252,7 @@ class Rehearsal {
 
     if (differing_count_ == 0) base::println("This build gives the members' changes and responses for all {} commands.", command_count_);
     else base::println("This build differs from the members' in {} of {} commands.", differing_count_, command_count_);
-    if (has_met_crashes_) base::println("The rehearsal has not run the requests and the work that the members refused after a crash.");
+    if (has_met_crashes_) base::println("A handler had crashed or failed. If the members then refused a command, so has the rehearsal.");
     if (stopped_at_) base::println("The rehearsal has stopped at entry {}, which has no outcome to continue from.", to_text(*stopped_at_));
     return differing_count_ == 0 ? 0 : kBuildsDiffer;
   }

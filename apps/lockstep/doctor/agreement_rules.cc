@@ -16,55 +16,58 @@ namespace {
 // Clocks are read from HTTP Date headers, which have whole seconds. Each reading can be off by half a second, plus the network delay.
 constexpr double kClocksApart = 2;
 
+// The names of the members that run each version or build.
+using NamesByProgram = std::map<std::string, std::vector<std::string>>;
+
+std::string programs_text(const NamesByProgram& names) {
+  std::vector<std::string> parts;
+  parts.reserve(names.size());
+  for (const auto& [program, members] : names) parts.push_back(program + ": " + base::joined(members));
+  return base::joined(parts, "; ");
+}
+
 void judge_versions(const ClusterFacts& facts, Findings& findings) {
-  std::map<std::string, std::vector<std::string>> names;  // by version
+  NamesByProgram names;
   for (const MemberFacts& member : facts.members) {
     if (member.answer) names[member.answer->status.version].push_back(name_of(member.listed));
   }
   if (names.size() < 2) return;
-  std::vector<std::string> seen;
-  seen.reserve(names.size());
-  for (const auto& [version, members] : names) seen.push_back(version + ": " + base::joined(members));
   findings.push_back({Cause::versions_differ,
                       "The members run different versions",
                       {},
-                      base::joined(seen, "; "),
+                      programs_text(names),
                       "Finish the upgrade, one member at a time. New features are unavailable until all members are upgraded",
                       {show_status(facts)}});
 }
 
 // A fix has no version. Other shared libraries make another build too, so this is only advice.
 void judge_builds(const ClusterFacts& facts, Findings& findings) {
-  std::map<std::string, std::vector<std::string>> names;  // by build
+  NamesByProgram names;
   for (const MemberFacts& member : facts.members) {
     if (!member.answer) continue;
-    for (const Metrics::Sample& info : member.answer->metrics.all("lockstep_service_info"))
-      names[std::string(info.label("build"))].push_back(name_of(member.listed));
+    for (const Metrics::Sample& info : member.answer->metrics.all("lockstep_service_info")) {
+      const std::string build(info.label("build"));
+      names[build.empty() ? "an earlier release" : build].push_back(name_of(member.listed));
+    }
   }
   if (names.size() < 2) return;
-  std::vector<std::string> seen;
-  seen.reserve(names.size());
-  for (const auto& [build, members] : names) seen.push_back((build.empty() ? "an earlier release" : build) + ": " + base::joined(members));
   findings.push_back({.cause = Cause::builds_differ,
                       .what = "The members run different builds, so a write behaves as in the build that leads",
-                      .seen = base::joined(seen, "; "),
+                      .seen = programs_text(names),
                       .todo = "Finish the deployment. If all members have the same program, their shared libraries differ"});
 }
 
 void judge_service_versions(const ClusterFacts& facts, const ServiceFacts& service, Findings& findings) {
-  std::map<std::string, std::vector<std::string>> names;  // by version
+  NamesByProgram names;
   for (const MemberFacts& member : facts.members) {
     if (!member.answer || !member.answer->service || member.answer->service->name != service.name) continue;
-    names[member.answer->service->version].push_back(name_of(member.listed));
+    names["version " + member.answer->service->version].push_back(name_of(member.listed));
   }
   if (names.size() < 2) return judge_builds(facts, findings);
-  std::vector<std::string> seen;
-  seen.reserve(names.size());
-  for (const auto& [version, members] : names) seen.push_back("version " + version + ": " + base::joined(members));
   findings.push_back({Cause::versions_differ,
                       "The members run different versions of " + service.name,
                       {},
-                      base::joined(seen, "; "),
+                      programs_text(names),
                       "Finish the rolling upgrade, one member at a time. New methods are unavailable until all members are upgraded",
                       {}});
 }
@@ -104,9 +107,10 @@ void judge_level(const ClusterFacts& facts, Findings& findings) {
 
   Finding held{.cause = Cause::unfinalized,
                .what = "An upgrade is not finalized, so its new features are off",
-               .seen = "members run a build that the cluster has not adopted, and a write fails if it uses a new table",
+               .seen = "members run a build that the cluster has not adopted",
                .todo = "Finalize it once all members run that build and you no longer want to roll back",
                .commands = {upgrade_command(facts, "status"), upgrade_command(facts, "finalize")}};
+  if (service_of(facts) != nullptr) held.seen += ", and a write fails if it uses a new table";
   for (const MemberFacts& member : facts.members) {
     if (member.answer && member.answer->metrics.sum("lockstep_upgrade_unfinalized") > 0) held.members.push_back(name_of(member.listed));
   }

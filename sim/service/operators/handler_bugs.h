@@ -33,7 +33,7 @@ namespace sim::service::inline lockstep_internal {
 
 enum class BugKind : std::uint8_t {
   entry,        // one write, or one piece of work, crashes on every member
-  timer,        // likewise, only for a timer, a task or an outbox's result
+  timer,        // likewise, only for a timer, a task or an outbox's result; half of these are kills, as for `memory`
   handler,      // every run of one handler crashes, in the log and outside it
   members,      // as `entry`, on some members
   read,         // as `handler`, for one that runs outside the log
