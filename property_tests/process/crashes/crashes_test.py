@@ -66,6 +66,16 @@ class NamingTest(CrashTest):
         text = run('prlimit', '--core=0', FAULTY, 'property', FAULTY_BUGS='null').stderr
         self.assertRegex(text, r'Faulty::put.* at faulty\+0x(.|\n)*the handler Put has crashed.*\n.*RC_PARAMS=seed=')
 
+    def test_a_recording_crashes_again_although_the_request_is_in_no_entry(self) -> None:
+        with SupervisedCluster(self.directory, 1, '--flight-recorder-bytes', '100MiB') as cluster:
+            cluster.wait_until_all_serve()
+            self.assertIsNone(cluster.call('m0', 'Put', {'key': 'null'}))
+            wait_until(cluster.dead, 'the crash')
+        replay = ('prlimit', '--core=0', FAULTY, 'replay', Path(self.directory, 'm0/flight/current'))
+        crashed = run(*replay, FAULTY_BUGS='null')
+        self.assertIn('Faulty::put', crashed.stdout + crashed.stderr)
+        self.assertIn('without the recorded crash', run(*replay).stdout)
+
     @slow
     def test_replay_tells_nondeterminism_from_another_build(self) -> None:
         with SupervisedCluster(self.directory, 1, '--flight-recorder-bytes', '100MiB') as cluster:
