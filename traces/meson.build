@@ -17,6 +17,7 @@ regression_traces = {
   'crashes/seed-9649203211991-restart-before-readiness': {'simulator': features_sim_exe},
   'life/seed-1-restore-without-origin': {'simulator': profiles_sim_exe, 'env': ['TOTALS=1']},
   'life/seed-13244693409995-leader-needs-its-damaged-voter': {'is_slow': true},
+  'life/seed-16882280004331-record-outlives-its-store': {'simulator': keys_sim_exe, 'is_slow': true},
   'life/seed-2848106297959-backup-of-a-new-cluster': {'simulator': accounts_sim_exe, 'is_slow': true},
   'membership/seed-13262-two-hanging-take-all-snapshots': {},
   'repair/seed-100338-snapshot-of-a-reverted-store': {},

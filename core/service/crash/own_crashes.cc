@@ -36,8 +36,10 @@ base::Result<bool> OwnCrashes::load() {
       continue;
     }
     if (record.has_role(HandlerRole::lost_row)) {
-      // A start may have found the damage too, and replaced that store.
-      has_lost_row_ = has_lost_row_ || record.request_id == machine_.generation().value();
+      // A start may have found the damage too, and replaced that store. After the loss of its WAL, a member counts its stores anew, and
+      // begins with an empty one.
+      const bool is_same_store = record.request_id == machine_.generation().value() && machine_.applied() > base::LogIndex();
+      has_lost_row_ = has_lost_row_ || is_same_store;
     } else if (!record.is_of_entry() && record.build == build_) {
       if (!std::ranges::contains(uncounted_, record)) uncounted_.push_back(record);
       if (record.is_of_command()) continue;

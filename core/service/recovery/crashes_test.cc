@@ -71,6 +71,19 @@ TEST_CASE("a crash record stays on the disk until it is counted") {
   CHECK(read_crash_records(cluster[leader].machine.world().disk).value().empty());
 }
 
+// A member that has lost its WAL moves its store away, and keeps the records.
+TEST_CASE("the record of a damaged row says nothing about an empty store") {
+  CrashingCluster cluster(1);
+  io::Disk& disk = cluster[0].machine.world().disk;
+  for (const std::uint64_t generation : {0U, 1U}) {
+    const CrashRecord record{{}, generation, static_cast<std::uint64_t>(HandlerRole::lost_row), CrashRecord::kNoPromise, 0, 0};
+    REQUIRE(write_crash_record(disk, record).has_value());
+  }
+  cluster.start();
+  CHECK(cluster.write(0, "put a 1").empty());
+  CHECK(read_crash_records(disk).value().empty());
+}
+
 TEST_CASE("of the timers of one tick, only the one that crashes is parked, and a retry of it ends one leader") {
   CrashingCluster cluster(3);
   cluster.has_bug = [](std::size_t, const RunningHandler& handler) { return handler.key == "b"; };
