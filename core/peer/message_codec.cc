@@ -3,6 +3,7 @@
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/wire_format_lite.h>
 
+#include <array>
 #include <limits>
 #include <memory>
 #include <string>
@@ -56,20 +57,20 @@ std::size_t size_of(const Payload& payload) {
   return size;
 }
 
-void put(const Payload& payload, const PayloadFields& fields, std::string& out) {
-  if (payload.term_step != 0) {
-    put_tag(fields.term_step, WireFormatLite::WIRETYPE_VARINT, out);
-    base::append_varint(out, payload.term_step);
-  }
-  if (payload.kind != base::EntryKind::empty) {
-    put_tag(fields.kind, WireFormatLite::WIRETYPE_VARINT, out);
-    base::append_varint(out, static_cast<std::uint64_t>(payload.kind));
-  }
-  if (const std::size_t data = data_size(payload); data > 0) {
-    put_tag(fields.data, WireFormatLite::WIRETYPE_LENGTH_DELIMITED, out);
-    base::append_varint(out, data);
-    out.append(*payload.data);
-  }
+// Appends one element of a repeated field. Its four numbers are collected first, because each append has a cost.
+void put(int repeated_field, const Payload& payload, const PayloadFields& fields, std::string& out) {
+  std::array<char, 4 * (1 + base::kVarintBytesMax)> head{};
+  char* end = head.data();
+  const auto put_number = [&end](int field, WireFormatLite::WireType type, std::uint64_t number) {
+    end = base::put_varint(base::put_varint(end, WireFormatLite::MakeTag(field, type)), number);
+  };
+  const std::size_t data = data_size(payload);
+  put_number(repeated_field, WireFormatLite::WIRETYPE_LENGTH_DELIMITED, size_of(payload));
+  if (payload.term_step != 0) put_number(fields.term_step, WireFormatLite::WIRETYPE_VARINT, payload.term_step);
+  if (payload.kind != base::EntryKind::empty) put_number(fields.kind, WireFormatLite::WIRETYPE_VARINT, static_cast<std::uint64_t>(payload.kind));
+  if (data > 0) put_number(fields.data, WireFormatLite::WIRETYPE_LENGTH_DELIMITED, data);
+  out.append(std::string_view(head.data(), end));
+  if (data > 0) out.append(*payload.data);
 }
 
 // A message of the alternatives: `head`, and behind it the elements of its repeated field. To protobuf the two are one.
@@ -87,12 +88,7 @@ void put_with(int alternative, const google::protobuf::MessageLite& head, int re
   out.reserve(out.size() + size);
   const std::size_t begin = out.size();
   static_cast<void>(head.AppendToString(&out));
-  for (std::size_t i = 0; i < elements.size(); ++i) {
-    const Payload payload = payload_of(i);
-    put_tag(repeated_field, WireFormatLite::WIRETYPE_LENGTH_DELIMITED, out);
-    base::append_varint(out, size_of(payload));
-    put(payload, fields, out);
-  }
+  for (std::size_t i = 0; i < elements.size(); ++i) put(repeated_field, payload_of(i), fields, out);
   ASSERT(out.size() - begin == size);
 }
 

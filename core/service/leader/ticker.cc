@@ -38,13 +38,15 @@ bool Ticker::may_unpark() const {
 }
 
 std::optional<base::Instant> Ticker::next_tick() const {
+  const Machine& machine = context_.machine;
+  if (machine.tables().size(machine.schema().deadlines()) + machine.tables().size(machine.schema().parked()) == 0) return std::nullopt;
   // Before the first entry of its term is applied, the last stamp is another leader's.
-  if (is_proposed_ || term_ != context_.machine.backend().applied_term()) return std::nullopt;
-  if (context_.is_below_floor() || !context_.machine.has_accepted_build()) return std::nullopt;
+  if (is_proposed_ || term_ != machine.backend().applied_term()) return std::nullopt;
+  if (context_.is_below_floor() || !machine.has_accepted_build()) return std::nullopt;
   if (context_.is_resuming()) return std::nullopt;
-  const std::optional<Deadline> timer = context_.machine.work().next(may_unpark());
+  const std::optional<Deadline> timer = machine.work().next(may_unpark());
   if (!timer) return std::nullopt;
-  const Header& header = context_.machine.header();
+  const Header& header = machine.header();
   if (!header.last_stamp || timer->at <= header.now) return std::max(context_.world.clock.now(), rests_until_);
   const base::Duration remaining = timer->at - header.now;
   return *header.last_stamp +

@@ -3,14 +3,13 @@
 #include <optional>
 #include <utility>
 
-#include <google/protobuf/unknown_field_set.h>
-
 #include "core/base/number.h"
 #include "core/base/release.h"
 #include "core/base/utf8.h"
 #include "core/service/canonical_any.h"
 #include "core/service/fingerprint.h"
 #include "core/service/protocol.h"
+#include "core/service/request/unknown_fields.h"
 #include "io/work_list.h"
 #include "lockstep/sessions.pb.h"
 
@@ -189,7 +188,7 @@ void Methods::serve_write(std::size_t position, rpc::UnaryCall& call, std::strin
   if (!lockstep::detail::parse_message(request, message)) return call.fail(malformed(*message.GetDescriptor()));
   // A later build knows more fields. It could fail to parse what this one has not checked, or store it with other bytes.
   const google::protobuf::Reflection* const flat = flat_requests_[position];
-  if (flat == nullptr || !flat->GetUnknownFields(message).empty()) message.DiscardUnknownFields();
+  discard_unknown_fields(message, flat);
   std::optional<base::Duration> key_lifetime;
   if (command.key) {
     command.fingerprint = exact_fingerprint_of(method.name, request);

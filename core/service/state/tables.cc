@@ -70,7 +70,6 @@ bool Tables::finish_loading() {
 std::optional<std::string> Tables::seek(TableId table, std::string_view key, lockstep::detail::Seek where) const {
   using lockstep::detail::Seek;
   const base::KeyMap& keys = tables_[table].keys;
-  if (keys.size() == 0) return std::nullopt;  // a leader asks for the first timer after each entry
   switch (where) {
     case Seek::at_or_after: return keys.first_at_or_after(key);
     case Seek::after: return keys.first_after(key);
