@@ -117,6 +117,8 @@ std::unique_ptr<io::sim::Program> NodeRun::start_member(io::sim::Node& node, std
     if (one.name == config.name) config.initial_advertise_peer_urls = one.peer_urls;
   }
   const Build build = upgrades_.start(member, now());
+  // The plan ends all members at once, but a sweep omits the actions that follow its fault.
+  for (const std::uint32_t other : upgrades_.left_behind()) machines_->restart(other);
   config.understood_level = build.feature_level;
   config.lowest_served_level = build.floor;
   return std::make_unique<MemberProgram>(node, member, set_up(member, config, build.level), context_, host);

@@ -51,6 +51,14 @@ Build Upgrades::start(std::uint32_t machine, base::Duration now) {
   return build;
 }
 
+std::vector<std::uint32_t> Upgrades::left_behind() const {
+  std::vector<std::uint32_t> old;
+  for (const auto& [machine, is_old] : is_old_) {
+    if (is_old) old.push_back(machine);
+  }
+  return size_or(plan_, kOldClusterSize, 0) > 0 && old.size() < is_old_.size() ? old : std::vector<std::uint32_t>();
+}
+
 bool Upgrades::is_too_old(std::uint32_t machine, const base::Error& error) const {
   const auto says = [&error](std::string_view text) { return error.detail.find(text) != std::string::npos; };
   return late_founders_.contains(machine) && (says(levels_.too_old) || says("use the version that wrote it"));

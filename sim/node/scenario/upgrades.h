@@ -19,6 +19,7 @@
 #include <set>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "core/base/log_entry.h"
 #include "core/base/result.h"
@@ -61,6 +62,8 @@ class Upgrades {
 
   // Returns the build of the process that is about to start on this machine.
   Build start(std::uint32_t machine, base::Duration now);
+  // The machines that the operator must still upgrade, because the new build has started and cannot serve beside the old one.
+  std::vector<std::uint32_t> left_behind() const;
   // The lowest feature level at which any build of this run serves.
   node::Level lowest_floor() const;
   // Whether the process has rightly stopped, and must be upgraded.

@@ -11,6 +11,7 @@
 
 #include "core/service/testing/test_script.h"
 #include "lockstep/simulation.h"
+#include "sim/node/sizes/sizes.h"
 #include "sim/run.h"
 
 namespace sim::service {
@@ -78,6 +79,16 @@ TEST_CASE("a cluster keeps its version while a member runs the old build") {
   CHECK_EQ(counts["upgrades"], 0);
   CHECK_EQ(counts[probe_count("Write succeeds")], 1);
   CHECK_EQ(counts[probe_count("Later succeeds")], 0);
+}
+
+// A sweep omits the actions that follow its fault, and shrinking omits any.
+TEST_CASE("the operator finishes the upgrade of a cluster below the floor, although the plan ends only one member") {
+  Plan plan = mixed_versions();
+  plan.scenario = "life";
+  plan.speaks_later.clear();
+  plan.sizes = {{std::string(kOldLevelSize), 21}, {std::string(kOldClusterSize), 1}, {std::string(kUpgradeAtSize), 5000}};
+  plan.actions = {{.id = 0, .kind = ActionKind::process_kill, .at = 5s, .lasting = 1s, .member = 0}};
+  CHECK_EQ(passing_run(plan).counts[probe_count("Later succeeds")], 1);
 }
 
 TEST_CASE("an action may have the name of another kind of client's line") {
