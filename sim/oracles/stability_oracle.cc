@@ -62,6 +62,9 @@ void StabilityOracle::on_event(std::string_view member, const io::Event& event) 
 }
 
 void StabilityOracle::begin(std::string_view member, MemberStats figures, const base::MarkCounts& marks) {
+  // A member's own write outlives its client, such as the deletion of a cancelled lock's key. A leader with a full log may have dropped it.
+  const auto pending = figures.held.find("etcd_server_proposals_pending");
+  if (pending != figures.held.end()) figures.trouble["etcd_server_proposals_failed_total"] += pending->second;
   at_rest_.insert_or_assign(std::string(member), Rest{false, std::move(figures), marks});
 }
 

@@ -98,6 +98,16 @@ TEST_CASE("with a broken member, errors are allowed but elections are not") {
   CHECK_NE(resting.found().find("member m1 changed its role or leader"), std::string::npos);
 }
 
+TEST_CASE("only a proposal that was pending when the members became idle may fail afterwards") {
+  const std::string failed = "etcd_server_proposals_failed_total";
+  Resting resting;
+  for (const double count : {1.0, 2.0}) {
+    resting.oracle.begin("m1", {{{failed, 0}}, {{"etcd_server_proposals_pending", 1}}}, resting.marks);
+    resting.oracle.end("m1", {{{failed, count}}, {}}, resting.marks);
+    CHECK_EQ(resting.found().empty(), count < 2);
+  }
+}
+
 TEST_CASE("a growing error counter is named, and so is a rare code path") {
   Resting counted;
   counted.oracle.end("m1", {{{"snapshots", 3}}, {}}, counted.marks);

@@ -62,6 +62,13 @@ TEST_CASE("a plan line names an endpoint and a machine") {
   for (const std::string what : {"metrics", "metrics x", "page 2", "page figures 2", "page /health"}) CHECK_FALSE(parsed(what).has_value());
 }
 
+TEST_CASE_FIXTURE(PageJury, "a member of an old cluster may report that it is still starting") {
+  const EtcdPages old_pages{log, true};
+  EndpointOracle old_oracle{log.alarms(), old_pages, roster, findings};
+  old_oracle.on_page({0, 1, "/readyz", 503, "[+]a ok\n[+]b ok\n[+]c ok\n[+]d ok\n[-]serving failed: the member is still starting\n\n"}, {});
+  CHECK(findings.is_clean());
+}
+
 TEST_CASE("valid responses pass, and impossible ones are reported") {
   const ShownPage cases[] = {
       {"/version", 200, R"({"etcdserver":"3.7.1","etcdcluster":"not_decided"})", ""},

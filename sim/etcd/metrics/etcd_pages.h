@@ -17,14 +17,17 @@ namespace sim::etcd::inline lockstep_internal {
 
 class EtcdPages final : public ApplicationPages {
  public:
-  explicit EtcdPages(const KvOracle& log) : log_(log) {}
+  // With `is_old_cluster`, a member may find its cluster below its floor, and then serves only administrators.
+  explicit EtcdPages(const KvOracle& log, bool is_old_cluster = false) : log_(log), is_old_cluster_(is_old_cluster) {}
 
   std::string fault_in_metrics(const MetricSamples& samples, base::LogIndex applied) const override;
   std::string_view missing_family(std::string_view text) const override;
   std::string fault_in_page(const EndpointResponse& answer) const override;
+  bool listens_while_starting() const override { return is_old_cluster_; }
 
  private:
   const KvOracle& log_;
+  const bool is_old_cluster_;
 };
 
 // Calls draw_metrics() with the node's endpoints and etcd's.

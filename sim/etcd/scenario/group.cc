@@ -33,6 +33,7 @@
 #include "sim/node/metrics/metrics_clients.h"
 #include "sim/node/quota/quota_operators.h"
 #include "sim/node/scenario/node_run.h"
+#include "sim/node/sizes/sizes.h"
 
 namespace sim::etcd::inline lockstep_internal {
 
@@ -167,7 +168,7 @@ class Group final : public NodeRun {
   KvOracle oracle_;
   BackupOracle backups_;
   EtcdSpace space_{oracle_};
-  EtcdPages pages_{oracle_};
+  EtcdPages pages_{oracle_, size_or(plan_, kOldClusterSize, 0) > 0};
   EtcdDescriber describer_{oracle_, options_.application};
   RunningServers running_;
   std::int64_t revision_after_faults_ = 1;

@@ -9,6 +9,7 @@
 #include "core/base/number.h"
 #include "core/node/errors.h"
 #include "sim/exemptions.h"
+#include "sim/plan/plan.h"
 
 namespace sim::inline lockstep_internal {
 
@@ -55,8 +56,8 @@ void EndpointOracle::on_page(const EndpointResponse& answer, const Subject& subj
   if (is_turned_away(answer) && findings_.exempt(Exemption::endpoint_error)) return;
   const std::string fault = fault_in(answer);
   if (fault.empty()) return;
-  findings_.safety(
-      kName, "the response from " + std::string(answer.path) + " on m" + std::to_string(answer.machine) + " is wrong: " + fault, subject);
+  findings_.safety(kName, "the response from " + std::string(answer.path) + " on " + member_name(answer.machine) + " is wrong: " + fault,
+                   subject);
 }
 
 std::string EndpointOracle::fault_in(const EndpointResponse& answer) const {
