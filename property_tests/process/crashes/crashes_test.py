@@ -72,8 +72,7 @@ class NamingTest(CrashTest):
             self.assertIsNone(cluster.call('m0', 'Put', {'key': 'null'}))
             wait_until(cluster.dead, 'the crash')
         replay = ('prlimit', '--core=0', FAULTY, 'replay', Path(self.directory, 'm0/flight/current'))
-        crashed = run(*replay, FAULTY_BUGS='null')
-        self.assertIn('Faulty::put', crashed.stdout + crashed.stderr)
+        self.assertRegex(run(*replay, FAULTY_BUGS='null').stdout, 'the same signal, turn .*: SIGSEGV')
         self.assertIn('without the recorded crash', run(*replay).stdout)
 
     @slow

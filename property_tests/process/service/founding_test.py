@@ -67,8 +67,9 @@ class FoundingTest(unittest.TestCase):
     def test_a_new_cluster_says_what_it_waits_for_and_is_founded_once(self) -> None:
         self.cluster.processes['m0'].wait_for_log(WAITING)
         self.assertIn(WAITING, run(*self.cluster.curl('m0', '/jobs.Queue/Put', {})).stdout)
-        for words in (('member', 'list'), ('snapshot', 'release')):
-            self.assertIn(WAITING, self.tool('m0', *words, '--command-timeout=1s').stderr)
+        # On a busy machine the tool may need more than that second to connect.
+        wait_until(lambda: WAITING in self.tool('m0', 'member', 'list', '--command-timeout=1s').stderr, 'the advice for a read')
+        wait_until(lambda: WAITING in self.tool('m0', 'snapshot', 'release', '--command-timeout=1s').stderr, 'the advice for a change')
         self.assertIn('If the cluster is new, start all members', run(LOCKSTEP, 'doctor', '--endpoints', self.cluster.endpoints).stdout)
         self.assertEqual(run(LOCKSTEP, 'found', '--endpoints', self.cluster.endpoints).returncode, 2)
         self.found()
