@@ -84,7 +84,11 @@ base::Status RealDisk::rename(std::string_view from, std::string_view to) {
   }
   directories_.forget(from);
   directories_.forget(to);
-  return {};
+  // After a power loss during a rename, btrfs may show both names. The kernel does nothing if that rename is repeated (rename(2)).
+  struct stat left {};
+  const bool has_both_names = from != to && ::fstatat(directory_.descriptor(), from_name.c_str(), &left, AT_SYMLINK_NOFOLLOW) == 0 &&
+                              S_ISREG(left.st_mode) && left.st_nlink > 1;
+  return has_both_names ? remove(from) : base::Status();
 }
 
 base::Status RealDisk::remove(std::string_view path) {

@@ -306,6 +306,17 @@ TEST_CASE("without a free descriptor an open works later, and names are synced a
   CHECK(fixture.disk.open_page_file("wal/one", Open::existing).has_value());
 }
 
+TEST_CASE("a rename removes the old name, also if the file already has the new one") {
+  DiskFixture fixture;
+  REQUIRE(fixture.disk.open_page_file("old", Open::create).value()->write(0, base::as_bytes("text")).has_value());
+  REQUIRE(::link(fixture.parent.path("member/old").c_str(), fixture.parent.path("member/new").c_str()) == 0);
+  CHECK(fixture.disk.rename("new", "new").has_value());
+  CHECK(fixture.disk.exists("new").value());
+  CHECK(fixture.disk.rename("old", "new").has_value());
+  CHECK_FALSE(fixture.disk.exists("old").value());
+  CHECK(fixture.disk.open_page_file("new", Open::existing).value()->size().value() == 4);
+}
+
 TEST_CASE("a directory that stays open for syncs does not stand for the next one of its name") {
   DiskFixture fixture;
   for (int round = 0; round < 3; ++round) {
