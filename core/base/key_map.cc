@@ -115,6 +115,16 @@ bool KeyMap::erase(std::string_view key) {
   return true;
 }
 
+void KeyMap::take_some(const std::function<void(std::string_view key, std::string_view value)>& visit) {
+  ASSERT(size_ > 0);
+  const auto block = blocks_.begin()->second.count > 0 ? blocks_.begin() : std::next(blocks_.begin());
+  for (KeyBlock::Cursor cursor(block->second.keys, {}); cursor.next();) visit(cursor.key(), cursor.value());
+  size_ -= block->second.count;
+  if (block != blocks_.begin()) remove(block);
+  else bytes_ -= std::exchange(block->second, {}).keys.size();
+  if (size_ == 0) last_key_.clear();
+}
+
 // The result is at most half full, so that the next insertions do not split it again.
 bool KeyMap::merge_with_next_if_small(Blocks::iterator block) {
   const auto next = std::next(block);

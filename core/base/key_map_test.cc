@@ -36,6 +36,22 @@ void check_reads(const KeyMap& map, const std::map<std::string, std::string>& mo
 
 }  // namespace
 
+TEST_CASE("taking keys empties a key map in order") {
+  std::map<std::string, std::string> model;
+  KeyMap map(4);
+  for (std::uint64_t i = 0; i < 300; ++i) {
+    const std::string key = key_for(mix64(1, i));
+    map.update(key, [&](std::optional<std::string_view> /*old*/) { return std::string_view(model[key] = std::to_string(i)); });
+  }
+  while (!model.empty()) {
+    map.take_some([&model](std::string_view key, std::string_view value) {
+      const auto first = model.extract(model.begin());
+      REQUIRE((key == first.key() && value == first.mapped()));
+    });
+    check_reads(map, model, "a");
+  }
+}
+
 TEST_CASE("a key map reads as a std::map while it grows and shrinks") {
   for (std::uint64_t seed = 0; seed < 20; ++seed) {
     CAPTURE(seed);

@@ -60,6 +60,7 @@ class Backend::Impl final : private JobListener {
   void open(const base::StoreMark& mark, base::LogIndex first_kept, RowVisitor& visitor, BackendListener& listener, io::Completion& done);
   void close(io::Completion& done);
   void withhold_batches(bool withholds);
+  void want_dense_pages(bool wants);
   void want_durable();
   void shrink(ShrinkWait& wait);
   bool has_room_for(std::uint64_t row_bytes);
@@ -93,6 +94,7 @@ class Backend::Impl final : private JobListener {
   void on_batch_written() override;
   void forget_batch();
   std::optional<std::uint64_t> volume_to_clean() const;
+  bool should_repack() const;
   void clean();
   void on_cleaned() override;
   void on_checkpoint_timer();
@@ -250,6 +252,12 @@ void Backend::Impl::withhold_batches(bool withholds) {
   if (!withholds) pump();
 }
 
+void Backend::Impl::want_dense_pages(bool wants) {
+  if (wants == facts().wants_dense_pages) return;
+  state_.want_dense_pages(wants);
+  pump();
+}
+
 void Backend::Impl::want_durable() {
   if (!facts().has_unsynced_entries() && !tail().has_sealed() && tail().open_is_empty()) return;
   state_.want_durable(tail().applied().index);
@@ -280,7 +288,7 @@ void Backend::Impl::pump() {
   if (facts().refuses_data && facts().sizes.volumes.has_empty) sources_.cut_off_all();  // they keep those volumes
   if (sources_.is_empty()) state_.stop_waiting_for_sources();
   const bool can_scrub = scrubber_.is_ready(facts().wal_copy == WalCopy::complete);
-  const bool can_clean = !clean_timer_.is_armed() && volume_to_clean().has_value();
+  const bool can_clean = !clean_timer_.is_armed() && (volume_to_clean() || should_repack());
   begin(policy().next({.can_scrub = can_scrub, .can_clean = can_clean}));
 }
 
@@ -383,10 +391,19 @@ std::optional<std::uint64_t> Backend::Impl::volume_to_clean() const {
   return volumes.next_to_clean(facts().refuses_data ? volumes.next_number() : facts().shrinking.thorough_below);
 }
 
+// A search for gaps reads the whole database file. So a store that still accepts data waits until it knows of many.
+bool Backend::Impl::should_repack() const {
+  const bool is_urgent = facts().refuses_data || facts().wants_dense_pages;
+  if (facts().withholds_batches || !(is_urgent || (options_.appends_rows && policy().needs_space()))) return false;
+  return writer_->is_repacking() || (is_urgent && !writer_->has_repacked()) || writer_->gap_bytes() > policy().gap_bytes_max(is_urgent);
+}
+
 void Backend::Impl::clean() {
   stage_ = Stage::cleaning;
   const std::uint64_t owed_bytes = state_.begin_cleaning();
-  clean_job_.prepare(*store_, *writer_, *volume_to_clean(), std::max(owed_bytes, policy().cleaning_bytes_min()));
+  const std::optional<std::uint64_t> volume = volume_to_clean();
+  if (facts().uses_packs) writer_->use_packs();
+  clean_job_.prepare(*store_, *writer_, volume, volume ? std::max(owed_bytes, policy().cleaning_bytes_min()) : policy().repacking_bytes());
   queue_.submit(clean_job_);
 }
 
@@ -400,7 +417,7 @@ void Backend::Impl::on_cleaned() {
   if (!end_job(status.has_value())) return;
   if (!status && status.error().code != base::Code::no_space) return fail(status.error());
   if (status) {
-    world_.observer.reached(base::Mark::store_volume_cleaned);
+    if (clean_job_.is_of_volume()) world_.observer.reached(base::Mark::store_volume_cleaned);
     state_.on_bulks_moved(writer_->last_bulk_bytes());
     if (!policy().needs_space() || tail().has_sealed()) arm(clean_timer_, options_.batch_delay / kCleaningsPerBatchDelay);
   } else {
@@ -537,6 +554,7 @@ std::shared_ptr<void> Backend::retire() { return impl_->reader().retire(); }
 
 void Backend::use_volumes() { impl_->state().use_volumes(); }
 void Backend::use_packs() { impl_->state().use_packs(); }
+void Backend::want_dense_pages(bool wants) { impl_->want_dense_pages(wants); }
 void Backend::withhold_batches(bool withholds) { impl_->withhold_batches(withholds); }
 
 base::LogIndex Backend::applied() const { return impl_->tail().applied().index; }
@@ -555,6 +573,7 @@ void Backend::erase(Bucket bucket, std::uint64_t id, const base::Hash128& replac
 
 void Backend::append(std::uint64_t id, std::string_view value) { impl_->tail().append(id, value); }
 void Backend::append_owned(std::uint64_t id, std::string value) { impl_->tail().append_owned(id, std::move(value)); }
+void Backend::append_local(std::uint64_t id, std::string value) { impl_->tail().append_local(id, std::move(value)); }
 // The caller discards such a row at the end of its entry.
 bool Backend::is_in_open_batch(std::uint64_t id) const {
   const AppendedRows& appended = impl_->tail().open().appended;
@@ -575,6 +594,8 @@ void Backend::discard(Bucket bucket, std::uint64_t id) {
   impl_->batcher().on_change();
 }
 
+std::uint64_t Backend::discards_max() const { return impl_->batcher().discards_max(); }
+
 io::Budget& Backend::budget() const { return impl_->world().loop.budget(); }
 io::ReplayHook& Backend::replay_hook() const { return impl_->world().random.replay_hook(); }
 
@@ -593,6 +614,7 @@ base::Result<std::optional<std::string_view>> Backend::read_at_once(std::uint64_
 }
 
 base::Result<std::optional<std::string_view>> Backend::read_appended(std::uint64_t id, ReadKind kind) { return impl_->reader().read_appended(id, kind); }
+void Backend::reserve_for_read(std::size_t row_bytes) { impl_->reader().reserve_for_read(row_bytes); }
 
 base::Result<std::optional<RowView>> Backend::read_at_or_after(Bucket bucket, std::uint64_t from) {
   base::Result<Step> found = impl_->reader().step_to(bucket, from, base::Duration::max());
@@ -605,6 +627,7 @@ base::Result<Step> Backend::step_to(Bucket bucket, std::uint64_t from) {
 }
 
 bool Backend::has_room_for(std::uint64_t row_bytes) { return impl_->has_room_for(row_bytes); }
+DiskRoom Backend::room() const { return impl_->facts().room.room(impl_->tail().bytes(), impl_->facts().sizes); }
 bool Backend::is_tight() const { return impl_->facts().is_tight(impl_->tail().bytes()); }
 
 std::uint64_t Backend::unmaterialised_bytes() const { return impl_->tail().bytes(); }

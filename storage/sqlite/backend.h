@@ -145,6 +145,9 @@ struct BackendOptions {
   // The bulk of a `key` row is the part of its value that a start does not need. A large one is stored in a volume (volumes.h).
   using BulkOf = std::string_view (*)(std::string_view value);
   BulkOf bulk_of = [](std::string_view value) { return value; };
+  // The application uses Backend::append(), so even an overwrite needs new space. The store then keeps more of the disk free
+  // (space_guard.h), and packs the small rows of a snapshot.
+  bool appends_rows = false;
   std::uint64_t bulk_bytes_min = 512;      // not 0
   std::uint64_t volume_bytes = 8U << 20U;  // in a small store; up to 64 times as much in a large one
   std::uint64_t volume_buffer_bytes = 256U << 10U;  // appended to a volume with one write
@@ -155,6 +158,14 @@ struct BackendOptions {
   std::uint64_t scrub_bytes = 0;
   base::Duration scrub_delay = std::chrono::milliseconds(250);
   base::Duration scrub_rest = std::chrono::seconds(5);
+};
+
+// How many bytes of rows the disk can still take, for each kind of write. A later kind may use more of the reserve (space_guard.h).
+struct DiskRoom {
+  std::uint64_t data = UINT64_MAX;     // it adds data
+  std::uint64_t rewrite = UINT64_MAX;  // it replaces rows by others of at most their size
+  std::uint64_t cleanup = UINT64_MAX;  // it removes much more than it writes
+  std::uint64_t erasure = UINT64_MAX;  // it only removes rows; this limits its entry in the log
 };
 
 // What the entry that just ended changed, and state() after it.
@@ -277,6 +288,8 @@ class Backend {
   // and the value is not empty. Such a row can only be discarded, and a store that has one gets no put() or erase() of `key`.
   void append(std::uint64_t id, std::string_view value);
   void append_owned(std::uint64_t id, std::string value);
+  // As append_owned(), for a row that other members may lack. Like a discard, it changes neither state() nor the entry's effect.
+  void append_local(std::uint64_t id, std::string value);
   // Whether discarding this appended row would keep it from ever being written.
   bool is_in_open_batch(std::uint64_t id) const;
   // Ends the entry: from here on its changes may be written. Requires: id.index == applied().next().
@@ -287,6 +300,8 @@ class Backend {
   // the row. A crash may bring it back: the caller sees it in open() and discards it again. Requires: the
   // row exists. If the store cannot find it, the store fails as damaged.
   void discard(Bucket bucket, std::uint64_t id);
+  // How many scattered rows one entry may discard. Each may need a page of `-wal`, and one transaction must hold them all.
+  std::uint64_t discards_max() const;
 
   // On the loop, within one read transaction per turn; the tail first. The view lives until the turn ends or
   // the row is changed. nullopt: no such row. An error is io or damaged; the member should stop.
@@ -294,8 +309,11 @@ class Backend {
   // A `key` row, as read(), but nothing waits for the device: where memory does not have the row this fails as `unavailable`, and `wait` is
   // told as soon as the same call will answer.
   base::Result<std::optional<std::string_view>> read_at_once(std::uint64_t id, RowWait& wait);
-  // As read(), for an appended row that exists, but it keeps the row's pack in memory. The view lives until the next call.
+  // As read(), for an appended row that exists, but it keeps the row's pack in memory. The view lives until the next call, so any number
+  // of these reads need memory for one row.
   base::Result<std::optional<std::string_view>> read_appended(std::uint64_t id, ReadKind kind);
+  // Allocates the memory for such a read of a large row. Unlike the read, it leaves the store intact if the allocation throws.
+  void reserve_for_read(std::size_t row_bytes);
   // The row with the smallest id at or above `from`: how a range of rows is walked. As read() otherwise.
   base::Result<std::optional<RowView>> read_at_or_after(Bucket bucket, std::uint64_t from);
   // The same, for whoever has to keep his turn short: many rows in a row may be removed, and still stand in the files.
@@ -304,8 +322,12 @@ class Backend {
   // Whether rows of so many bytes more have room on the disk, behind what was taken already, and leave enough for what ends a shortage:
   // changes that take nothing, discards, the log. Whoever is told false should refuse new data. Rows that come all the same wait for room.
   bool has_room_for(std::uint64_t row_bytes);
+  // Likewise, for all kinds of writes. It has no effect.
+  DiskRoom room() const;
   // The disk is nearly full.
   bool is_tight() const;
+  // While this is on, the store fills the gaps in its pages, as it does on a nearly full disk. That lowers size_in_use_bytes().
+  void want_dense_pages(bool wants);
 
   // What the tail will write to the files, and the memory that it holds.
   std::uint64_t unmaterialised_bytes() const;

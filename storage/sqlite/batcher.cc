@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage/sqlite/page.h"
+
 namespace sqlite::inline lockstep_internal {
 
 void Batcher::open(const Meta& meta) {
@@ -41,6 +43,13 @@ bool Batcher::is_full() const {
 std::uint64_t Batcher::rows_max() const {
   constexpr std::uint64_t kTightPart = 16;
   return facts_.is_tight(tail_->bytes()) ? std::max<std::uint64_t>(options_.batch_rows / kTightPart, 1) : options_.batch_rows;
+}
+
+// SQLite may change both neighbours of a page from which it deletes, and the rest of the batch needs space too.
+std::uint64_t Batcher::discards_max() const {
+  constexpr std::uint64_t kFreeFramesPerDiscard = 8;
+  if (facts_.is_tight(tail_->bytes())) return rows_max();
+  return std::max(rows_max(), facts_.room.free_bytes() / (kFreeFramesPerDiscard * kWalFrameBytes));
 }
 
 // Another delay follows if this one has spared the store a row. But a nearly full disk needs the space that the batch may free.

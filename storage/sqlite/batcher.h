@@ -43,7 +43,8 @@ class Batcher {
   // Seals the open batch, unless it is empty or has an unfinished entry.
   void seal_rest();
 
-  // As Backend::hurry().
+  // As in Backend.
+  std::uint64_t discards_max() const;
   void hurry() { hurried_batch_ = tail().newest_batch(); }
   bool is_hurried() const { return tail().taken_batch() < hurried_batch_; }
 

@@ -54,10 +54,15 @@ base::Result<std::optional<std::string_view>> CachedReader::read_appended(std::u
   }
   request_end_of_turn();
   Call call(*store_);
-  const base::Result<std::optional<RowView>> row = paid(call, reader_->read(Bucket::key, id, &packs_));
+  const base::Result<std::optional<RowView>> row = paid(call, reader_->read_appended(id, packs_));
   packs_.evict_down_to(packs_limit_.after(kind, packs_.memory_bytes()));
   if (!row) return base::fail(row.error());
   return *row ? std::optional((*row)->value) : std::nullopt;
+}
+
+void CachedReader::reserve_for_read(std::size_t row_bytes) {
+  request_end_of_turn();
+  reader_->reserve(row_bytes);
 }
 
 // Charges for a search of the files, whether or not it has found a row.

@@ -41,6 +41,7 @@ class CachedReader {
   base::Result<std::optional<RowView>> read(Bucket bucket, std::uint64_t id, RowWait* wait = nullptr);
   // As in Backend.
   base::Result<std::optional<std::string_view>> read_appended(std::uint64_t id, ReadKind kind);
+  void reserve_for_read(std::size_t row_bytes);
   // As Backend::step_to(). It gives up once it has spent `work_max`.
   base::Result<Step> step_to(Bucket bucket, std::uint64_t from, base::Duration work_max);
 

@@ -60,6 +60,11 @@ std::uint64_t JobPolicy::cleaning_bytes_min() const {
   return options_.volume_bytes / (needs_space() ? 4 : kCleaningsPerVolume) + 1;
 }
 
+// The pages of a step are at least a third full, and all go through `-wal`.
+std::uint64_t JobPolicy::repacking_bytes() const { return std::max<std::uint64_t>(facts_.room.tight_wal_bytes() / 8, 4 * kPageBytes); }
+
+std::uint64_t JobPolicy::gap_bytes_max(bool is_urgent) const { return (facts_.sizes.used_pages() / (is_urgent ? 32 : 8) + 1) * kPageBytes; }
+
 CheckpointPlan JobPolicy::plan_checkpoint(base::Instant now) const {
   // SQLite searches its list of free pages for each page that it returns. With more free pages than this, a step returns fewer.
   constexpr std::uint64_t kFreePagesPerVacuumStep = 100'000;

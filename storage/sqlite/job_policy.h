@@ -3,7 +3,7 @@
 // The policy is pure: it has no state, reads no clock and changes nothing. The worker runs one job at a time, in this order of preference:
 //
 //   1. a slice of the scrub, which is rare and short
-//   2. a step of cleaning, which rests between its steps
+//   2. a step of cleaning a volume or of repacking pages, which rest between their steps
 //   3. the oldest sealed batch, or first a checkpoint if the log or the size of `-wal` needs one
 //   4. a checkpoint that is due
 //
@@ -61,6 +61,9 @@ class JobPolicy {
   std::uint64_t batch_wal_bytes() const;
   // The least that a step of cleaning moves.
   std::uint64_t cleaning_bytes_min() const;
+  // What a step of repacking reads, and the size of the gaps in the pages that is not worth it.
+  std::uint64_t repacking_bytes() const;
+  std::uint64_t gap_bytes_max(bool is_urgent) const;
   CheckpointPlan plan_checkpoint(base::Instant now) const;
   // The time until the next checkpoint that returns free pages.
   base::Duration vacuum_delay() const;

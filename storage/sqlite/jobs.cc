@@ -134,7 +134,7 @@ void BatchJob::run() {
   space_ = writer_->space(*store_);
 }
 
-void CleanJob::prepare(Store& store, Writer& writer, std::uint64_t volume, std::uint64_t bytes) {
+void CleanJob::prepare(Store& store, Writer& writer, std::optional<std::uint64_t> volume, std::uint64_t bytes) {
   store_ = &store;
   writer_ = &writer;
   volume_ = volume;
@@ -142,8 +142,8 @@ void CleanJob::prepare(Store& store, Writer& writer, std::uint64_t volume, std::
 }
 
 void CleanJob::run() {
-  const Call call(*store_, "store/clean", volume_);
-  status_ = trimmed_if_full(*store_, writer_->clean(volume_, bytes_));
+  const Call call(*store_, "store/clean", volume_.value_or(0));
+  status_ = trimmed_if_full(*store_, volume_ ? writer_->clean(*volume_, bytes_) : writer_->repack(bytes_));
   space_ = writer_->space(*store_);
 }
 

@@ -95,11 +95,12 @@ class BatchJob final : public io::Job {
   std::optional<Space> space_;
 };
 
-// Moves some values out of a volume.
+// Moves some values out of a volume, or without one repacks some pages.
 class CleanJob final : public io::Job {
  public:
   explicit CleanJob(JobListener& listener) : listener_(listener) {}
-  void prepare(Store& store, Writer& writer, std::uint64_t volume, std::uint64_t bytes);
+  void prepare(Store& store, Writer& writer, std::optional<std::uint64_t> volume, std::uint64_t bytes);
+  bool is_of_volume() const { return volume_.has_value(); }
   void run() override;
   void finished() override { listener_.on_cleaned(); }
   void visit_results(io::ResultVisitor& visitor) override;
@@ -110,7 +111,7 @@ class CleanJob final : public io::Job {
   JobListener& listener_;
   Store* store_ = nullptr;
   Writer* writer_ = nullptr;
-  std::uint64_t volume_ = 0;
+  std::optional<std::uint64_t> volume_;
   std::uint64_t bytes_ = 0;
   base::Status status_;
   std::optional<Space> space_;

@@ -53,6 +53,7 @@ base::Status KeyTable::prepare() {
                                   {select_from_, select_from_sql(Bucket::key)},
                                   {select_masked_, select_masked_keys_sql()},
                                   {erase_masked_, erase_masked_keys_sql()},
+                                  {erase_range_, erase_key_range_sql()},
                                   {put_pack_, put_pack_sql()}});
 }
 
@@ -179,8 +180,12 @@ base::Result<std::optional<base::Hash128>> KeyTable::erase(std::uint64_t id) {
 }
 
 base::Result<base::Hash128> KeyTable::release(const Statement& select) {
-  if (!has_reference(Bucket::key, select)) return hash(row_view(Bucket::key, select));
-  const base::Result<BulkReference> reference = parse_reference(row_view(Bucket::key, select));
+  constexpr std::uint64_t kCellOverheadBytes = 12;
+  const bool is_reference = has_reference(Bucket::key, select);
+  const RowView stored = row_view(Bucket::key, select);
+  discarded_bytes_ += stored.value.size() + kCellOverheadBytes;
+  if (!is_reference) return hash(stored);
+  const base::Result<BulkReference> reference = parse_reference(stored);
   if (!reference) return base::fail(reference.error());
   if (base::Status released = volumes_.release(*reference); !released) return base::fail(released.error());
   return reference->hash;
@@ -246,6 +251,7 @@ base::Result<std::size_t> KeyTable::discard_from_pack(std::span<const std::uint6
   select_from_.reset();
   if (count == 0) return count;
 
+  discarded_bytes_ += stored.value.size() - pack_.size();
   const auto pack_id = static_cast<std::int64_t>(stored.id);
   if (base::Status erased = erase_.bind(1, pack_id).run(); !erased) return base::fail(erased.error());
   if (sqlite3_changes(connection_.handle()) != 1) return base::fail(lost_row_error(ids.front()));
@@ -311,6 +317,74 @@ base::Status KeyTable::clean(std::uint64_t volume, std::uint64_t bytes) {
   if (*is_at_end && volumes_.at(volume).live_bytes > 0)
     return base::fail(base::Code::damaged, "the store has lost a row that refers to " + store_.path(volume_name(volume)));
   return {};
+}
+
+base::Result<std::vector<KeyTable::StoredRow>> KeyTable::take_stored(std::optional<std::uint64_t>& next, std::uint64_t bytes) {
+  std::vector<StoredRow> rows;
+  select_from_.bind(1, static_cast<std::int64_t>(*next));
+  for (std::uint64_t read = 0; read < bytes && next;) {
+    const base::Result<bool> found = select_from_.step();
+    if (!found) {
+      select_from_.reset();
+      return base::fail(found.error());
+    }
+    next.reset();
+    if (!*found) break;
+    StoredRow& one = rows.emplace_back(Row(), is_pack(Bucket::key, select_from_), has_reference(Bucket::key, select_from_));
+    const RowView stored = row_view(Bucket::key, select_from_);
+    one.row = {stored.bucket, stored.id, stored.main, stored.sub, std::string(stored.value)};
+    read += stored.value.size() + sizeof(std::uint64_t);
+    if (stored.id < INT64_MAX) next = stored.id + 1;
+  }
+  select_from_.reset();
+  if (rows.empty()) return rows;
+
+  erase_range_.bind(1, static_cast<std::int64_t>(rows.front().row.id)).bind(2, static_cast<std::int64_t>(rows.back().row.id));
+  if (base::Status erased = erase_range_.run(); !erased) return base::fail(erased.error());
+  // As in discard_neighbours().
+  if (static_cast<std::size_t>(sqlite3_changes(connection_.handle())) != rows.size())
+    return base::fail(lost_row_error(rows.front().row.id));
+  return rows;
+}
+
+base::Status KeyTable::insert_again(const StoredRow& stored, bool may_pack) {
+  const RowView row = stored.row.view();
+  if (stored.is_reference) {
+    base::Status inserted = insert_pack();
+    if (inserted) inserted = insert_appended();
+    return inserted ? bind_reference(put_, row, row.value).run() : inserted;
+  }
+  if (!stored.is_pack) return may_pack ? pack(row, false) : put(row, false);
+
+  // A store with packs has only rows that may be packed.
+  for (PackReader reader(row); !reader.is_at_end();) {
+    const base::Result<RowView> packed = reader.next();
+    if (!packed) return base::fail(packed.error());
+    if (base::Status done = pack(*packed, false); !done) return done;
+  }
+  return {};
+}
+
+base::Status KeyTable::repack(std::optional<std::uint64_t>& next, std::uint64_t bytes, bool may_pack) {
+  ASSERT(appended_.empty() && packed_.empty());
+  const base::Result<std::vector<StoredRow>> rows = take_stored(next, bytes);
+  if (!rows) return base::fail(rows.error());
+
+  // None of these rows exists now, so put() need not look for them.
+  const std::uint64_t last_id = std::exchange(last_id_, 0);
+  base::Status done;
+  for (const StoredRow& stored : *rows) {
+    if (done && !stored.is_pack && !may_pack) done = insert_pack();
+    if (done) done = insert_again(stored, may_pack);
+  }
+  if (done) done = insert_pack();
+  if (done) done = insert_appended();
+  last_id_ = last_id;
+  // After an error they would point into `rows`.
+  appended_.clear();
+  packed_.clear();
+  packed_bytes_ = 0;
+  return done;
 }
 
 base::Status KeyTable::verify(std::uint64_t& next, std::uint64_t bytes) {

@@ -44,16 +44,29 @@ class KeyTable {
   base::Status discard(std::span<const std::uint64_t> ids, base::Hash128& sum);
   // Moves about `bytes` of values out of a volume.
   base::Status clean(std::uint64_t volume, std::uint64_t bytes);
+  // Deletes about `bytes` of stored rows from `next` on, and inserts them again, which fills their pages. It moves `next` behind them,
+  // or resets it at the end. Requires: this transaction has put no row yet.
+  base::Status repack(std::optional<std::uint64_t>& next, std::uint64_t bytes, bool may_pack);
   // Verifies about `bytes` of values in volumes, from row `next` on. Leaves `next` at the row that failed or comes next, or 0 at the end.
   base::Status verify(std::uint64_t& next, std::uint64_t bytes);
 
   // Whether it has stored a pack since the last call.
   bool take_has_packed() { return std::exchange(has_packed_, false); }
+  // About the bytes that deleted rows have taken in the pages, since the last call.
+  std::uint64_t take_discarded_bytes() { return std::exchange(discarded_bytes_, 0); }
 
   Volumes& volumes() { return volumes_; }
   const Volumes& volumes() const { return volumes_; }
 
  private:
+  struct StoredRow {
+    Row row;
+    bool is_pack = false;
+    bool is_reference = false;
+  };
+
+  base::Result<std::vector<StoredRow>> take_stored(std::optional<std::uint64_t>& next, std::uint64_t bytes);
+  base::Status insert_again(const StoredRow& stored, bool may_pack);
   base::Status insert_appended();
   base::Status insert_pack();
   // Both delete some of the first rows, and return how many. The first stops at a packed row, and the second at the end of a pack.
@@ -70,13 +83,14 @@ class KeyTable {
   Store& store_;
   Connection& connection_;
   const BackendOptions& options_;
-  Statement put_, append_, erase_, select_, select_from_, select_masked_, erase_masked_, put_pack_;
+  Statement put_, append_, erase_, select_, select_from_, select_masked_, erase_masked_, erase_range_, put_pack_;
   Volumes volumes_;
   ValueReader values_;
   std::uint64_t last_id_ = 0;      // there is no row above it
   std::vector<RowView> appended_;  // not inserted yet; in the order of their IDs
   std::vector<RowView> packed_;    // likewise; they follow those
   std::size_t packed_bytes_ = 0;   // of their values
+  std::uint64_t discarded_bytes_ = 0;
   bool has_packed_ = false;
   std::string pack_;       // as it is bound
   std::string reference_;  // as it is bound

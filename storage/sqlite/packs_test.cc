@@ -155,6 +155,34 @@ TEST_CASE("packs that lose their rows give their pages back") {
   CHECK_LT(store.backend().size_in_use_bytes(), full / 3);
 }
 
+TEST_CASE("repacking closes the gaps that deletions have left, also across crashes") {
+  for (const std::size_t value_size : {10, 400, 1500}) {
+    CAPTURE(value_size);
+    BackendOptions options = appending_options();
+    options.appends_rows = true;
+    options.bulk_bytes_min = 1000;
+    options.batch_bytes = 64U << 10U;
+    AppendingMember store(options);
+    store.backend().use_packs();
+    if (value_size > options.bulk_bytes_min) store.backend().use_volumes();
+    store.apply(600'000 / (value_size + 40), value_size, [](std::uint64_t /*id*/) { return false; });
+    REQUIRE(store.member().run_until_durable());
+    const std::uint64_t full = store.backend().size_in_use_bytes();
+    store.apply(1, 10, [](std::uint64_t id) { return base::mix64(id, 0) % 2 != 0; });
+    REQUIRE(store.member().run_until_durable());
+
+    for (const int milliseconds : {1, 30, 5000}) {
+      store.backend().use_packs();
+      store.backend().want_dense_pages(true);
+      store.run_for(std::chrono::milliseconds(milliseconds));
+      store.check_reads();
+      if (milliseconds > 1000) CHECK_LT(store.backend().size_in_use_bytes(), full * 7 / 10);
+      store.member().crash(io::sim::CrashKind::power_loss);
+      store.reopen();
+    }
+  }
+}
+
 TEST_CASE("a batch waits for up to eight delays while its rows are superseded, and otherwise for one") {
   using std::chrono::milliseconds;
   struct Case {

@@ -21,7 +21,9 @@ base::Result<std::unique_ptr<Reader>> Reader::open(Store& store, std::uint64_t c
   return reader;
 }
 
-base::Result<std::optional<RowView>> Reader::read(Bucket bucket, std::uint64_t id, RecentPacks* packs) { return run({bucket, id, id, packs}); }
+base::Result<std::optional<RowView>> Reader::read(Bucket bucket, std::uint64_t id) { return run({bucket, id, id}); }
+
+base::Result<std::optional<RowView>> Reader::read_appended(std::uint64_t id, RecentPacks& packs) { return run({Bucket::key, id, id, &packs}); }
 
 base::Result<std::optional<RowView>> Reader::read_at_or_after(Bucket bucket, std::uint64_t from) { return run({bucket, from, UINT64_MAX}); }
 
@@ -33,7 +35,7 @@ base::Result<std::optional<RowView>> Reader::run(const Search& search) {
   }
   Statement& select = select_from_[static_cast<std::size_t>(search.bucket)];
   base::Result<std::optional<RowView>> row = find_selected(search, select.bind(1, static_cast<std::int64_t>(search.first)));
-  if (row && *row) (*row)->value = turn_bytes_.keep((*row)->value);
+  if (row && *row) (*row)->value = search.packs != nullptr ? values_.keep((*row)->value) : turn_bytes_.keep((*row)->value);
   select.reset();
   if (!row) in_transaction_ = connection_.is_in_transaction();  // SQLite may have ended it
   return row;
@@ -71,6 +73,7 @@ void Reader::end_turn() {
   end_transaction();
   turn_bytes_.clear();
   values_.close_files();
+  values_.release_if_large();
 }
 
 }  // namespace sqlite

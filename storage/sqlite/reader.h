@@ -26,9 +26,12 @@ class Reader {
   Reader(const Reader&) = delete;
   Reader& operator=(const Reader&) = delete;
 
-  // The views live until end_turn(). If the row is in a pack, `packs` gets a copy of that.
-  base::Result<std::optional<RowView>> read(Bucket bucket, std::uint64_t id, RecentPacks* packs = nullptr);
+  // The views live until end_turn().
+  base::Result<std::optional<RowView>> read(Bucket bucket, std::uint64_t id);
   base::Result<std::optional<RowView>> read_at_or_after(Bucket bucket, std::uint64_t from);
+  // This view lives only until the next read. If the row is in a pack, `packs` gets a copy of that.
+  base::Result<std::optional<RowView>> read_appended(std::uint64_t id, RecentPacks& packs);
+  void reserve(std::size_t row_bytes) { values_.reserve(row_bytes); }
 
   // The next read sees what was committed meanwhile. Views stay.
   void end_transaction();
@@ -40,7 +43,7 @@ class Reader {
     Bucket bucket = Bucket::key;
     std::uint64_t first = 0;
     std::uint64_t last = 0;
-    RecentPacks* packs = nullptr;
+    RecentPacks* packs = nullptr;  // set for read_appended()
   };
 
   Reader(Connection connection, ValueReader values) : connection_(std::move(connection)), values_(std::move(values)) {}

@@ -66,6 +66,8 @@ std::string select_masked_keys_sql() { return select_from(Bucket::key) + kWhereM
 
 std::string erase_masked_keys_sql() { return "DELETE FROM " + quoted(Bucket::key) + kWhereMasked; }
 
+std::string erase_key_range_sql() { return "DELETE FROM " + quoted(Bucket::key) + " WHERE id BETWEEN ?1 AND ?2"; }
+
 std::string select_sql(Bucket bucket) { return select_from(bucket) + " WHERE id=?1"; }
 
 std::string select_from_sql(Bucket bucket) { return select_from(bucket) + " WHERE id>=?1 ORDER BY id"; }

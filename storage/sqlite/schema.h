@@ -28,6 +28,7 @@ std::string select_sizes_sql(Bucket bucket);     // for row_size(); large values
 // These two cover each row of `key` from ID ?1 through ?2 whose bit is set in ?3. Bit 0 stands for the ID ?1.
 std::string select_masked_keys_sql();
 std::string erase_masked_keys_sql();
+std::string erase_key_range_sql();  // the rows of `key` from ID ?1 through ?2
 
 // Columns: generation, applied index, applied term, rows high and low, state high and low. Parameters: the
 // same without the generation.

@@ -2,6 +2,12 @@
 //
 // Writes that were already accepted must still reach the files, and freeing space needs space too: a compaction goes through `-wal`,
 // cleaning copies a volume, and the WAL needs its next segment. So new data is refused while that much is still free, before any write fails.
+//
+// Where rows are appended, an overwrite leaves a gap in an old page and fills a new one. The store closes gaps only once a page has many.
+// So it keeps a *spare* beyond that reserve, and each kind of write (DiskRoom) has its own floor of free space:
+//
+//   free space   ---- reserve + spare ------ reserve + spare / 2 ------ about half of the reserve ------ 0
+//   admitted     all   |   no more data       |   no more rewrites       |   only erasures
 #pragma once
 
 #include <cstdint>
@@ -30,11 +36,14 @@ class SpaceGuard {
   bool is_tight(std::uint64_t row_bytes, const Sizes& sizes) const {
     return space_.free_bytes < free_bytes_needed(row_bytes, sizes) + 2 * options_.free_bytes_min;
   }
+  DiskRoom room(std::uint64_t tail_bytes, const Sizes& sizes) const;
   std::uint64_t free_bytes() const { return space_.free_bytes; }
   // The size of `-wal` that triggers a checkpoint on a nearly full disk.
   std::uint64_t tight_wal_bytes() const;
 
  private:
+  std::uint64_t spare_bytes(const Sizes& sizes) const;
+  std::uint64_t reserved_bytes(const Sizes& sizes) const;
   std::uint64_t free_bytes_needed(std::uint64_t row_bytes, const Sizes& sizes) const;
 
   const BackendOptions& options_;

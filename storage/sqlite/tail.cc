@@ -77,6 +77,12 @@ void Tail::append_owned(std::uint64_t id, std::string value) {
   open_->appended.add_owned(id, std::move(value));
 }
 
+void Tail::append_local(std::uint64_t id, std::string value) {
+  ASSERT(id >> 63U == 0);
+  entry_is_open_ = true;
+  open_->appended.add_owned(id, std::move(value));
+}
+
 void Tail::erase(Bucket bucket, std::uint64_t id, const base::Hash128& replaced) {
   entry_is_open_ = true;
   state_.remove(replaced);

@@ -67,6 +67,7 @@ class Tail {
   void put(Row row, const base::Hash128* replaced);
   void append(std::uint64_t id, std::string_view value);
   void append_owned(std::uint64_t id, std::string value);
+  void append_local(std::uint64_t id, std::string value);
   void erase(Bucket bucket, std::uint64_t id, const base::Hash128& replaced);
   void discard(Bucket bucket, std::uint64_t id);
   Changes finish_entry(base::EntryId id);

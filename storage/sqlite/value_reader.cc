@@ -4,6 +4,7 @@
 #include <span>
 #include <utility>
 
+#include "core/base/release.h"
 #include "io/confirmed_read.h"
 #include "storage/sqlite/schema.h"
 #include "storage/sqlite/vfs.h"
@@ -45,6 +46,20 @@ base::Result<RowView> ValueReader::read_once(const RowView& stored, const BulkRe
                                                std::to_string(reference.offset) + " does not match its checksum");
   }
   return row;
+}
+
+std::string_view ValueReader::keep(std::string_view value) { return value.data() == value_.data() ? value : value_.assign(value); }
+
+// A string that grows would double its size, beside its old bytes.
+void ValueReader::reserve(std::size_t bytes) {
+  if (bytes <= value_.capacity()) return;
+  base::release(value_);
+  value_.reserve(bytes);
+}
+
+void ValueReader::release_if_large() {
+  constexpr std::size_t kKeptBytesMax = 1U << 20U;
+  if (value_.capacity() > kKeptBytesMax) base::release(value_);
 }
 
 base::Result<io::PageFile*> ValueReader::file_of(std::uint64_t volume) {

@@ -30,6 +30,12 @@ class ValueReader {
   // Requires: `reference` was parsed from `stored`.
   base::Result<RowView> read(const RowView& stored, const BulkReference& reference);
 
+  // Makes a value live until the next call. That costs nothing for the last one that came from a volume.
+  std::string_view keep(std::string_view value);
+  // The next value of this size then needs no allocation. Both end the life of the last value.
+  void reserve(std::size_t bytes);
+  void release_if_large();
+
   // An open file keeps its disk space after it is deleted.
   void close_files() { files_.clear(); }
 

@@ -120,20 +120,32 @@ base::Status Writer::limit_wal(std::uint64_t wal_bytes_max) {
   return {};
 }
 
-base::Status Writer::read_sizes() {
+base::Status Writer::count_pages(Sizes& sizes) {
   struct Wanted {
     Statement& statement;
     std::uint64_t& into;
   };
-  for (const Wanted& wanted : {Wanted{page_count_, sizes_.pages}, Wanted{free_count_, sizes_.free_pages}}) {
+  for (const Wanted& wanted : {Wanted{page_count_, sizes.pages}, Wanted{free_count_, sizes.free_pages}}) {
     const base::Result<bool> row = wanted.statement.step();
     if (!row) return base::fail(row.error());
     ASSERT(*row);
     wanted.into = as_unsigned(wanted.statement.integer(0));
     wanted.statement.reset();
   }
+  return {};
+}
+
+base::Status Writer::read_sizes() {
+  if (base::Status counted = count_pages(sizes_); !counted) return counted;
   sizes_.volumes = volumes().totals();
   return {};
+}
+
+// Within a transaction.
+base::Result<std::uint64_t> Writer::count_saved_pages() {
+  Sizes now;
+  if (base::Status counted = count_pages(now); !counted) return base::fail(counted.error());
+  return sizes_.used_pages() - std::min(sizes_.used_pages(), now.used_pages());
 }
 
 base::Result<base::Hash128> Writer::load(RowVisitor& visitor) {
@@ -190,7 +202,7 @@ base::Status Writer::write(const Batch& batch) {
 
 base::Status Writer::write_rows(const Batch& batch, Meta& meta) {
   // A discarded row is older than the batch. So it can go first, and the batch's new rows reuse the pages that it frees.
-  if (base::Status discarded = keys_.discard(discarded_keys(batch), meta.rows); !discarded) return discarded;
+  if (base::Status discarded = discard_keys(batch, meta); !discarded) return discarded;
   for (const Change& change : batch.changes) {
     base::Status done;
     switch (change.kind) {
@@ -211,6 +223,17 @@ base::Status Writer::write_rows(const Batch& batch, Meta& meta) {
   meta.rows.add(batch.rows_delta);
   meta.applied = batch.applied;
   meta.state = batch.state;
+  return {};
+}
+
+base::Status Writer::discard_keys(const Batch& batch, Meta& meta) {
+  const std::vector<std::uint64_t> ids = discarded_keys(batch);
+  if (ids.empty()) return {};
+  if (base::Status discarded = keys_.discard(ids, meta.rows); !discarded) return discarded;
+  const base::Result<std::uint64_t> saved_pages = count_saved_pages();
+  if (!saved_pages) return base::fail(saved_pages.error());
+  gap_bytes_ += keys_.take_discarded_bytes();
+  gap_bytes_ -= std::min(gap_bytes_, *saved_pages * kPageBytes);
   return {};
 }
 
@@ -242,6 +265,28 @@ base::Status Writer::clean(std::uint64_t volume, std::uint64_t bytes) {
   if (base::Status begun = begin_.run(); !begun) return begun;
   if (base::Status done = commit(keys_.clean(volume, bytes)); !done) return done;
   return read_sizes();
+}
+
+// A step that finds no space is left out, because a later one may need less.
+base::Status Writer::repack(std::uint64_t bytes) {
+  constexpr std::uint64_t kWrittenPagesPerSavedPage = 32;
+  if (!next_to_repack_) {
+    next_to_repack_ = 0;
+    gap_bytes_ = 0;
+    has_repacked_ = true;
+  }
+  if (base::Status begun = begin_.run(); !begun) return begun;
+  const base::Status repacked = keys_.repack(next_to_repack_, bytes, uses_packs_ && appends_rows_);
+  const base::Result<std::uint64_t> saved_pages = repacked ? count_saved_pages() : base::fail(repacked.error());
+  if (!saved_pages) return commit(base::fail(saved_pages.error()));
+  if (*saved_pages > bytes / kPageBytes / kWrittenPagesPerSavedPage) {
+    if (base::Status done = commit({}); !done) return done;
+    return read_sizes();
+  }
+  roll_back();
+  keys_.take_has_packed();
+  last_bulk_bytes_ = 0;
+  return {};
 }
 
 base::Status Writer::write_meta(const Meta& meta) { return sqlite::write_meta(meta_write_, meta); }
@@ -312,7 +357,7 @@ base::Status Writer::fill(std::span<const RowView> rows) {
   if (base::Status begun = begin_.run(); !begun) return begun;
   base::Status done;
   for (const RowView& row : rows) {
-    done = put(row);
+    done = appends_rows_ && row.bucket == Bucket::key && row.main == 0 && row.sub == 0 ? keys_.pack(row, uses_volumes_) : put(row);
     if (!done) break;
   }
   return commit(std::move(done), fill_unsynced_bytes_);

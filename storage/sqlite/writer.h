@@ -34,7 +34,8 @@ struct Sizes {
   VolumeTotals volumes;
 
   std::uint64_t bytes() const { return pages * kPageBytes + volumes.bytes; }
-  std::uint64_t bytes_in_use() const { return (pages - free_pages) * kPageBytes + volumes.live_bytes; }
+  std::uint64_t used_pages() const { return pages - free_pages; }
+  std::uint64_t bytes_in_use() const { return used_pages() * kPageBytes + volumes.live_bytes; }
 };
 
 // The tables of a new store, and the row in `meta`.
@@ -79,6 +80,13 @@ class Writer {
   base::Status write(const Batch& batch);
   // As KeyTable::clean(), in one transaction.
   base::Status clean(std::uint64_t volume, std::uint64_t bytes);
+  // Deleted rows leave gaps, which SQLite closes only in a page that is less than a third full, and which no new row ever fills. A *pass*
+  // goes through all rows in steps. Each step writes about `bytes` of them again, in one transaction, if that saves pages.
+  base::Status repack(std::uint64_t bytes);
+  bool is_repacking() const { return next_to_repack_.has_value(); }
+  bool has_repacked() const { return has_repacked_; }
+  // An estimate of the gaps that have formed since the last pass began, or else since the store was opened.
+  std::uint64_t gap_bytes() const { return gap_bytes_; }
   base::Status verify_volumes(std::uint64_t& next_row, std::uint64_t bytes) { return keys_.verify(next_row, bytes); }
   // Gives up to `pages_max` free pages back to the disk.
   base::Status vacuum(std::uint64_t pages_max);
@@ -98,12 +106,18 @@ class Writer {
 
  private:
   Writer(Store& store, Connection connection, const BackendOptions& options)
-      : fill_unsynced_bytes_(options.fill_unsynced_bytes), connection_(std::move(connection)), keys_(store, connection_, options) {}
+      : fill_unsynced_bytes_(options.fill_unsynced_bytes),
+        connection_(std::move(connection)),
+        keys_(store, connection_, options),
+        appends_rows_(options.appends_rows) {}
   base::Status prepare();
   base::Status read_sizes();
   // Rolls back when `done` is an error. So many bytes of the volumes need not be durable yet.
   base::Status commit(base::Status done, std::uint64_t unsynced_bytes_max = 0);
   base::Status write_rows(const Batch& batch, Meta& meta);
+  base::Status discard_keys(const Batch& batch, Meta& meta);
+  base::Status count_pages(Sizes& sizes);
+  base::Result<std::uint64_t> count_saved_pages();
   base::Status put(const RowView& row);
   base::Result<std::optional<base::Hash128>> erase(Bucket bucket, std::uint64_t id);  // as KeyTable::erase()
   base::Status discard(Bucket bucket, std::uint64_t id, base::Hash128& rows);
@@ -120,6 +134,10 @@ class Writer {
   Sizes sizes_;
   std::uint64_t wal_bytes_max_ = 0;
   std::uint64_t last_bulk_bytes_ = 0;
+  std::optional<std::uint64_t> next_to_repack_;  // a row ID, during a pass
+  std::uint64_t gap_bytes_ = 0;
+  bool has_repacked_ = false;  // a pass has begun
+  const bool appends_rows_;
   bool uses_volumes_ = false;
   bool uses_packs_ = false;
   std::int64_t format_version_ = 0;  // as committed

@@ -51,6 +51,8 @@ bool WriterState::admit(std::uint64_t row_bytes) {
 void WriterState::measure(const std::optional<Space>& space, std::uint64_t tail_bytes) {
   if (!space) return;
   facts_.room.measure(*space);
+  // A service's follower admits no writes, but must free space as its leader does.
+  if (options_.appends_rows) admit(tail_bytes);
   // It needs more space than that of one row, or the log would report each change back and forth.
   if (!facts_.refuses_data || !facts_.room.has_room_for(tail_bytes + options_.free_bytes_min / 4, facts_.sizes)) return;
   facts_.refuses_data = false;

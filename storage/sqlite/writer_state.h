@@ -72,6 +72,7 @@ struct WriterFacts {
   bool uses_volumes = false;
   bool uses_packs = false;
   bool withholds_batches = false;
+  bool wants_dense_pages = false;
   base::Instant batch_began;
 
   WalCopy wal_copy = WalCopy::behind;
@@ -104,6 +105,7 @@ class WriterState {
   void use_volumes() { facts_.uses_volumes = true; }
   void use_packs() { facts_.uses_packs = true; }
   void withhold_batches(bool withholds) { facts_.withholds_batches = withholds; }
+  void want_dense_pages(bool wants) { facts_.wants_dense_pages = wants; }
   void want_durable(base::LogIndex applied);
   void want_checkpoint(CheckpointDue due);
   void shrink(ShrinkWait& wait);
