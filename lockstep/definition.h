@@ -67,6 +67,7 @@ class Rows {
 
   std::optional<Outcome> interruption;
   bool has_lost_row = false;  // get() could not read one, and has returned an empty value
+  bool is_too_large = false;  // the changes can no longer be stored, so the handler must not go on making more
   bool tracks_scans = false;
   Write* at = nullptr;  // the context of the running handler
 

@@ -58,6 +58,7 @@ void RawTable::put_row(std::string_view key, std::string_view value) {
   if (!definition_.tables[id_].migrations.empty()) follow_in_migrations(definition_, id_, key, value);
   update_indexes(definition_, id_, key, value);
   all.put(id_, key, value);
+  if (all.is_too_large) leave_handler();
 }
 
 bool RawTable::erase_row(std::string_view key) {

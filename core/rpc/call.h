@@ -119,7 +119,7 @@ class Call final : public Exchange,
   void on_timer();  // the deadline
   void on_overdue(base::Duration patience) override;
   void on_memory() override;  // for a stream that wants room
-  void stop_building();
+  void stop_building() override;
   bool is_awaited() const;    // its request is, and nothing waits yet
   void refuse_for_memory();
   void count_parked(std::size_t bytes);

@@ -44,6 +44,8 @@ class ClientCall {
   virtual void on_room() {}  // for streams, after Channel::want_room()
   // A header of the response, before its first message or its status. Unlike the other callbacks, it must not use the channel.
   virtual void on_metadata(std::string_view /*name*/, std::string_view /*value*/) {}
+  // Whether a reader waits for the stream's next message. A server in the same process asks when it is short of memory.
+  virtual bool is_awaited() { return false; }
 
   CallHandle handle;
 

@@ -74,6 +74,8 @@ class UnaryCall : public CallContext {
     static_cast<void>(builder);
     return true;
   }
+  // The handler keeps the call, but will not finish the response that it has begun to build.
+  virtual void stop_building() {}
   // Where a handler may note what it has done, for who watches calls; null: nobody does.
   virtual CallSteps* steps() { return nullptr; }
 

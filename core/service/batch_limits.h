@@ -14,12 +14,12 @@ struct Limits {
   std::size_t reads_woken_at_once = 64;
   // A cursor's slice has this many steps, which is about one quantum of the slice queue.
   std::uint64_t cursor_slice_steps = 256;
-  // One entry erases this many rows of a dropped table.
-  std::uint64_t erased_rows_per_step = 256;
+  // A slice of the deletion of dead rows has at most this many steps. Its budget usually ends it sooner.
+  std::uint64_t erased_rows_per_step = 16'384;
 
-  // A read set with more ranges has one for each table instead, which wakes its handler more often.
-  std::uint64_t read_ranges_max = 64;
-  // For waking, a longer key is equal to its prefix of this size.
+  // A read set with more ranges becomes *coarse*: it has one range for each table, which wakes its handler more often.
+  std::uint64_t read_ranges_max = 1024;
+  // A coarse set cuts its keys to this size. In another, a range counts once more for each time that its keys have twice this size.
   std::uint64_t wake_key_bytes_max = 128;
   // The sizes of larger rows are kept in memory.
   std::uint64_t small_row_bytes_max = 4U << 10U;
@@ -30,6 +30,8 @@ struct Limits {
 
   // The size of one entry with its outcome. It is twice that of the largest row, and half that of a message between members.
   std::uint64_t entry_bytes_max = 128U << 20U;
+  // The memory for the changes of one entry. It is more than their size, and a member derives it from its memory limit.
+  std::uint64_t entry_memory_bytes_max = UINT64_MAX / 4;
   // A tick whose changes have reached this size leaves its other timers to the next one.
   std::uint64_t tick_bytes_max = 1U << 20U;
   // A kill counts against the handler of a larger outcome until that is applied.

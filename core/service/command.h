@@ -37,7 +37,7 @@ enum class CommandKind : std::uint8_t {
   release = 77,       // ends the hold of a restore
 
   // These commands need feature level 18.
-  erase_dropped = 78,  // erases the first `number` rows of the table `name`, if that is dropped
+  erase_dropped = 78,  // erases the rows of the dropped table `name`; below feature level 23, only the first `number`
   edit = 79,           // `payload` is a lockstep::EditRequest
 
   // 80 is kCallWithKey. This command needs feature level 20, is encoded as a CrashCommand, and amends the entry `number`.
@@ -58,6 +58,8 @@ constexpr bool is_about_crash(CommandKind kind) {
 
 // The `name` of a tick whose handlers may not make the tables grow, from feature level 16 on (state/growth.h).
 inline constexpr std::string_view kTickWithoutGrowth = "full";
+// From feature level 23 on: that of a tick which parks its timers without running them, because the disk has no space for their changes.
+inline constexpr std::string_view kTickThatParks = "park";
 
 // The leader's clocks when it appended the entry.
 struct Stamp {
@@ -91,6 +93,8 @@ struct Command {
   // Of a command that runs work: the build of the member that has proposed it. Below feature level 23 an exception counts
   // against that.
   std::uint64_t build() const { return session; }
+  // Of a tick.
+  bool may_grow() const { return name.empty(); }
 };
 
 // With or without an outcome.

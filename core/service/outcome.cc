@@ -12,6 +12,7 @@ namespace service::inline lockstep_internal {
 namespace {
 
 constexpr std::uint64_t kWakesAllFlag = 1;
+constexpr std::uint64_t kDropsTableFlag = 2;
 
 // The size of a change's row is above these.
 constexpr std::uint64_t kPutFlag = 1;
@@ -40,7 +41,8 @@ void append_outcome(std::string& bytes, const LoggedOutcome& outcome) {
   bytes.push_back(char{kEntryWithOutcome});
   append_sized(bytes, outcome.command);
   base::ByteWriter(bytes).u64(outcome.build);
-  append_varints(bytes, std::array{outcome.based_on, outcome.write_count, outcome.wakes_all ? kWakesAllFlag : 0});
+  const std::uint64_t flags = (outcome.wakes_all ? kWakesAllFlag : 0) | (outcome.drops_table ? kDropsTableFlag : 0);
+  append_varints(bytes, std::array{outcome.based_on, outcome.write_count, flags});
   for (const std::string_view part : {outcome.header, outcome.conditions, outcome.answer}) append_sized(bytes, part);
   bytes.append(outcome.changes);
 }
@@ -67,9 +69,19 @@ std::optional<LoggedOutcome> decode_outcome(std::string_view bytes) {
   const std::optional<std::string_view> header = base::wire::take_bytes(bytes);
   const std::optional<std::string_view> conditions = base::wire::take_bytes(bytes);
   const std::optional<std::string_view> answer = base::wire::take_bytes(bytes);
-  if (!based_on || !write_count || !flags || *flags > kWakesAllFlag || !header || !conditions || !answer || answer->empty())
-    return std::nullopt;
-  return LoggedOutcome{*command, build, *based_on, *write_count, *flags == kWakesAllFlag, *header, *conditions, *answer, bytes};
+  if (!based_on || !write_count || !flags || !header || !conditions || !answer || answer->empty()) return std::nullopt;
+  const bool drops_table = (*flags & kDropsTableFlag) != 0;
+  if (*flags > (kWakesAllFlag | kDropsTableFlag) || (drops_table && !bytes.empty())) return std::nullopt;
+  return LoggedOutcome{.command = *command,
+                       .build = build,
+                       .based_on = *based_on,
+                       .write_count = *write_count,
+                       .wakes_all = (*flags & kWakesAllFlag) != 0,
+                       .drops_table = drops_table,
+                       .header = *header,
+                       .conditions = *conditions,
+                       .answer = *answer,
+                       .changes = bytes};
 }
 
 std::optional<std::string_view> take_condition(std::string_view& conditions) { return base::wire::take_bytes(conditions); }

@@ -2,6 +2,7 @@
 // (docs/formats/service.md#outcomes).
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -18,11 +19,15 @@ struct LoggedOutcome {
   std::uint64_t based_on = 0;        // the write count of the state on which it was computed
   std::uint64_t write_count = 0;     // that it adds
   bool wakes_all = false;            // any waiting handler may now have another result
+  bool drops_table = false;          // it removes all rows of the table that the command names, and has no other changes
   std::string_view header = {};      // an encoded Header if the command has changed one of its decisions, and otherwise empty
   std::string_view conditions = {};  // that handlers have notified, each as by append_condition()
   std::string_view answer = {};      // encoded
   std::string_view changes = {};     // each as by append_change(), in order; last in the encoding, so the caller may append them instead
 };
+
+// An outcome with more changes than this takes one further row ID, for a tombstone (state/tombstones.h).
+inline constexpr std::size_t kChangesWithoutTombstoneMax = 8;
 
 struct LoggedChange {
   std::string_view row;  // as the store has it (state/row_format.h); without a value unless it is a put

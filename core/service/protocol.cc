@@ -135,6 +135,11 @@ rpc::Status outcome_too_large(std::size_t bytes_max) {
                                                           std::to_string(bytes_max) + " bytes; split the work, or use a task");
 }
 
+rpc::Status changes_lack_memory(std::size_t bytes_max) {
+  return failure(rpc::StatusCode::resource_exhausted, "the changed rows need more than " + std::to_string(bytes_max) +
+                                                          " bytes of memory; split the work, use a task, or raise --memory-limit");
+}
+
 rpc::Status leader_lacks_method(std::string_view method) {
   return failure(rpc::StatusCode::unimplemented, "the leader's build has no write " + std::string(method) + "; finish the upgrade");
 }

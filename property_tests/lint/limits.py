@@ -33,6 +33,7 @@ FIXED = {
     'write_response_bytes': 'it decides the outcome of a log entry, so it belongs to a feature level',
     'message_bytes_max': 'a cluster cannot replicate an entry above it, so it is a limit of the protocol',
     'entry_bytes_max': 'the reference would have to know the size of an encoded entry; a unit test makes it small',
+    'entry_memory_bytes_max': 'the reference would have to know the memory of an entry; a unit test makes it small',
     'one_way_patience': 'it only delays a warning',
     'output_bytes_max': 'the memory limit, which seeds draw, takes the same branch',
     'unfinished_bytes_max': 'the server raises it to twice the largest request',

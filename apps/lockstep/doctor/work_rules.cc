@@ -37,8 +37,9 @@ std::optional<Finding> schema_finding(const std::string& kind, const std::string
             "Let the work that is in the way finish. Do not discard a migration, because the rows that it has not copied are then erased"};
   }
   if (kind == "erasing") {
-    return Finding{
-        .cause = Cause::work_in_progress, .what = "The leader is erasing " + name + ", which has " + count + " rows left", .todo = "Wait"};
+    return Finding{.cause = Cause::work_in_progress,
+                   .what = "The dropped table " + name + " still has " + count + " rows",
+                   .todo = "Wait. The leader removes them once the cluster has feature level 23"};
   }
   if (kind == "dropped-in-use") {
     return Finding{.cause = Cause::work_failed,

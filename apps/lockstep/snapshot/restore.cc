@@ -144,8 +144,7 @@ base::Status restore_service(const runs::Flags& flags, BackupSource& source) {
   };
   const auto write = [&](const io::World& world, const node::RestoreTarget& target,
                          node::RestoreTimeouts& timeouts) -> base::Result<Fields> {
-    if (base::Status restored = node::restore_rows(world.disk, world.random, rows, target, timeouts); !restored)
-      return base::fail(restored.error());
+    if (base::Status restored = service::restore_member(world, rows, target, timeouts); !restored) return base::fail(restored.error());
     return Fields{{"service", summary.service}, {"version", summary.version}, {"rows", summary.row_count}};
   };
   if (base::Status restored = restore_into(*place, *options, write); !restored) return restored;

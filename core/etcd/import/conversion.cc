@@ -16,6 +16,7 @@
 #include "core/node/level_list.h"
 #include "core/node/parse.h"
 #include "core/node/server/options.h"
+#include "storage/mvcc/record.h"
 
 namespace etcd::inline lockstep_internal {
 
@@ -128,8 +129,9 @@ base::Result<wal::State> convert_source(io::Disk& disk, io::Random& random, cons
       log.entries.push_back(
           {{term.next(), log.last().index.next()}, base::EntryKind::command, std::make_shared<const std::string>(std::move(command))});
     }
-    base::Status written =
-        node::write_store(disk, random, rows, digest.totals(), node::store_options(config.tuning), log.start.last_dropped, timeouts);
+    sqlite::BackendOptions options = node::store_options(config.tuning);
+    options.bulk_of = mvcc::bulk_of;
+    base::Status written = node::write_store(disk, random, rows, digest.totals(), options, log.start.last_dropped, timeouts);
     // The same rows were readable before, so the fault is the disk's. The next start compares the database with the others again.
     if (!written && (written.error().code == base::Code::damaged || written.error().code == base::Code::invalid))
       written.error().detail += "; a file changed during the import, so check this member's disk, and start lockstepd again";

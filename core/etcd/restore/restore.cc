@@ -1,4 +1,5 @@
 #include "core/etcd/restore/restore.h"
+#include "storage/mvcc/record.h"
 
 namespace etcd::inline lockstep_internal {
 
@@ -24,8 +25,9 @@ base::Status check_restorable(const BackupFile& file) {
 base::Result<RestoredRows> restore_member(io::Disk& disk, io::Random& random, const BackupFile& file, const RestorePlan& plan,
                                           node::RestoreTimeouts& patience) {
   RestoredRows restored;
-  const base::Status done =
-      node::restore_rows(disk, random, rows_of(file, plan.revision_bump, restored), {plan.ids, plan.store, plan.log}, patience);
+  node::RestoreTarget target{plan.ids, plan.store, plan.log};
+  target.store.bulk_of = mvcc::bulk_of;
+  const base::Status done = node::restore_rows(disk, random, rows_of(file, plan.revision_bump, restored), target, patience);
   if (!done) return base::fail(done.error());
   return restored;
 }

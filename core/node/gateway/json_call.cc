@@ -52,6 +52,10 @@ bool JsonCall::may_build(std::size_t bytes, io::MemoryWaiter& builder) {
   return false;
 }
 
+void JsonCall::stop_building() {
+  if (builder_ != nullptr) memory_->end_building(*std::exchange(builder_, nullptr));
+}
+
 void JsonCall::respond(std::vector<std::string> parts) {
   counted_.send(parts);
   std::size_t size = 0;
@@ -76,7 +80,7 @@ void JsonCall::end_serving(const rpc::Status& status) {
   counted_.end(status.code);
   observed_.end(*this, rpc_path_, status, context_.service.world.clock.now());
   timer_.disarm();
-  if (builder_ != nullptr) memory_->end_building(*std::exchange(builder_, nullptr));
+  stop_building();
 }
 
 void JsonCall::on_timer() {

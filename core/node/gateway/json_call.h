@@ -42,6 +42,7 @@ class JsonCall final : private HttpCaller<rpc::UnaryCall>,
   void on_cancel(rpc::CallCancelled& waiting) override { service_ = &waiting; }
   rpc::CallSteps* steps() override { return observed_.steps(); }
   bool may_build(std::size_t bytes, io::MemoryWaiter& builder) override;
+  void stop_building() override;
 
   void on_request(base::Result<std::string> request) override;
   void on_input_end() override { on_request(std::string()); }  // an empty body is the empty request

@@ -163,7 +163,7 @@ base::Status write_store(io::Disk& disk, io::Random& random, const BackupRows& r
                          const sqlite::BackendOptions& options, base::EntryId last, RestoreTimeouts& timeouts) {
   sqlite::SnapshotBuilder builder(disk, random, options, {kRestoredGeneration, last.index});
   Pieces pieces(builder, options.batch_bytes / 4, totals.count, timeouts);
-  pieces.begin({last, totals.hash, totals.hash});
+  pieces.begin({.applied = last, .rows = totals.hash, .state = totals.hash, .allows_volumes = true});
   if (base::Status visited = rows(pieces); !visited) return visited;
   if (base::Status ended = pieces.end(totals); !ended) return ended;
   return builder.finish();

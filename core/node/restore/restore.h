@@ -29,7 +29,7 @@ inline constexpr std::string_view kUnfinishedLog = "unfinished-restore/wal";
 // The member that a restore creates.
 struct RestoreTarget {
   InitialIds ids;
-  sqlite::BackendOptions store;
+  sqlite::BackendOptions store;  // as for write_store()
   wal::Options log;
 };
 
@@ -62,6 +62,7 @@ std::uint64_t bytes_needed(const RowTotals& totals, const sqlite::BackendOptions
 base::Status check_free_bytes(io::Disk& disk, std::uint64_t needed);
 
 // Writes a durable store of generation kRestoredGeneration, whose last applied entry is `last`. An error may leave a part of it.
+// `options` must describe the rows as those of the member do, or its start would not find their keys.
 inline constexpr base::StoreGeneration kRestoredGeneration{1};
 base::Status write_store(io::Disk& disk, io::Random& random, const BackupRows& rows, const RowTotals& totals,
                          const sqlite::BackendOptions& options, base::EntryId last, RestoreTimeouts& timeouts);

@@ -1,25 +1,57 @@
 #include "core/service/backup/backup.h"
 
+#include <optional>
 #include <string>
+#include <utility>
 
 #include "core/base/codec.h"
 #include "core/node/backup/sha256.h"
 #include "core/node/backup/store_snapshot.h"
 #include "core/service/state/header.h"
+#include "core/service/state/tombstones.h"
 
 namespace service::inline lockstep_internal {
 
 namespace {
 
+// Shows the rows that pass the tombstones.
+class LiveRows final : public sqlite::Rows {
+ public:
+  LiveRows(sqlite::Rows& rows, Tombstones& tombstones) : rows_(rows), tombstones_(tombstones) {}
+
+  base::Status begin(sqlite::Bucket bucket) override { return rows_.begin(bucket); }
+  base::Result<std::optional<sqlite::RowView>> next() override {
+    for (;;) {
+      base::Result<std::optional<sqlite::RowView>> row = rows_.next();
+      if (!row || !*row || tombstones_.passes(**row)) return row;
+    }
+  }
+  base::Status verify() override { return rows_.verify(); }
+
+ private:
+  // A size does not show whether its row is dead.
+  base::Status begin_sizes(sqlite::Bucket /*bucket*/) override { return base::fail(base::Code::invalid, "a backup needs whole rows"); }
+  base::Result<std::optional<sqlite::RowSize>> next_size() override { return std::nullopt; }
+
+  sqlite::Rows& rows_;
+  Tombstones& tombstones_;
+};
+
 class ServiceBackup final : public node::BackupSource {
  public:
-  ServiceBackup(base::EntryId applied, std::uint32_t version)
-      : version_(version), snapshot_(applied, std::vector{sqlite::Bucket::key, Header::kBucket}) {}
+  ServiceBackup(base::EntryId applied, std::uint32_t version) : applied_(applied), version_(version) { begin_measuring(); }
 
-  base::Result<bool> measure_some(sqlite::Rows& rows, std::size_t bytes) override { return snapshot_.measure_some(rows, bytes); }
+  // A first pass that finds a tombstone has counted its dead rows.
+  base::Result<bool> measure_some(sqlite::Rows& rows, std::size_t bytes) override {
+    LiveRows live(rows, tombstones_);
+    base::Result<bool> has_more = snapshot_->measure_some(live, bytes);
+    if (!has_more || *has_more || tombstones_.is_empty() || std::exchange(knows_tombstones_, true)) return has_more;
+    begin_measuring();
+    return true;
+  }
 
   std::uint64_t size() const override {
-    const std::uint64_t bytes = kBackupMagic.size() + sizeof(version_) + sizeof(std::uint64_t) + snapshot_.size();
+    const std::uint64_t bytes = kBackupMagic.size() + sizeof(version_) + sizeof(std::uint64_t) + snapshot_->size();
     return (bytes + node::kChecksumAlignment - 1) / node::kChecksumAlignment * node::kChecksumAlignment;
   }
 
@@ -29,9 +61,10 @@ class ServiceBackup final : public node::BackupSource {
       base::ByteWriter writer(out);
       writer.raw(kBackupMagic);
       writer.u32(version_);
-      writer.u64(snapshot_.size());
+      writer.u64(snapshot_->size());
     }
-    base::Result<bool> has_more = snapshot_.write_some(rows, bytes, out);
+    LiveRows live(rows, tombstones_);
+    base::Result<bool> has_more = snapshot_->write_some(live, bytes, out);
     if (!has_more) return has_more;
     if (!*has_more) out.resize(begin + size() - written_);
     written_ += out.size() - begin;
@@ -40,12 +73,17 @@ class ServiceBackup final : public node::BackupSource {
   }
 
   std::string checksum() const override { return sum_.value(); }
-  const std::string& storage_version() const override { return snapshot_.storage_version(); }
+  const std::string& storage_version() const override { return snapshot_->storage_version(); }
   std::size_t bytes() const override { return 0; }
 
  private:
+  void begin_measuring() { snapshot_.emplace(applied_, std::vector{sqlite::Bucket::key, Header::kBucket}); }
+
+  const base::EntryId applied_;
   const std::uint32_t version_;
-  node::StoreSnapshot snapshot_;
+  std::optional<node::StoreSnapshot> snapshot_;  // never empty
+  Tombstones tombstones_;
+  bool knows_tombstones_ = false;
   std::uint64_t written_ = 0;
   node::Sha256 sum_;
 };

@@ -229,4 +229,10 @@ base::Status BackupFile::visit_restored(node::RowConsumer& consumer) const {
   return visit(restored);
 }
 
+base::Status restore_member(const io::World& world, const node::BackupRows& rows, node::RestoreTarget target,
+                            node::RestoreTimeouts& timeouts) {
+  target.store = for_table_rows(std::move(target.store));
+  return node::restore_rows(world.disk, world.random, rows, target, timeouts);
+}
+
 }  // namespace service

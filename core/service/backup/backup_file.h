@@ -10,7 +10,8 @@
 #include "core/base/result.h"
 #include "core/base/source.h"
 #include "core/node/level.h"
-#include "core/node/restore/row_consumer.h"
+#include "core/node/restore/restore.h"
+#include "io/world.h"
 
 namespace service::inline lockstep_internal {
 
@@ -38,7 +39,7 @@ class BackupFile {
   const BackupSummary& summary() const { return summary_; }
   // Reads the rows again. It repeats the checks of the rows, in case the file has changed.
   base::Status visit(node::RowConsumer& consumer) const;
-  // As visit(), but gives the rows of a restored member, for node::restore_rows(). That has the backup's feature level, and holds its
+  // As visit(), but gives the rows of a restored member, for restore_member(). That has the backup's feature level, and holds its
   // timers, tasks and outboxes (Header::is_held).
   base::Status visit_restored(node::RowConsumer& consumer) const;
 
@@ -50,5 +51,9 @@ class BackupFile {
   std::uint64_t snapshot_bytes_;
   BackupSummary summary_;
 };
+
+// As node::restore_rows(), for the rows of a service.
+base::Status restore_member(const io::World& world, const node::BackupRows& rows, node::RestoreTarget target,
+                            node::RestoreTimeouts& timeouts);
 
 }  // namespace service

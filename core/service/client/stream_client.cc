@@ -34,8 +34,13 @@ std::optional<std::string> StreamClient::take() {
   std::string message = std::move(messages_.front());
   messages_.pop_front();
   buffered_bytes_ -= message.size() + kMessageOverheadBytes;
-  if (messages_.empty() && handle.is_open()) channel_->pause_receiving(*this, false);
+  if (messages_.empty() && handle.is_open()) channel_->pause_receiving(*this, is_paused_);
   return message;
+}
+
+void StreamClient::pause(bool is_paused) {
+  is_paused_ = is_paused;
+  if (handle.is_open()) channel_->pause_receiving(*this, is_paused || buffered_bytes_ >= options_.window_bytes);
 }
 
 // The timer ends a pause, or a silence.
@@ -54,7 +59,7 @@ void StreamClient::on_connected() {
   rpc::CallOptions call{std::nullopt, options_.metadata};
   if (!history_.empty()) call.metadata.emplace_back(kPositionHeader, history_);
   channel_->stream(options_.path, lockstep::detail::encode(*request_), call, *this);
-  if (buffered_bytes_ >= options_.window_bytes) channel_->pause_receiving(*this, true);
+  if (is_paused_ || buffered_bytes_ >= options_.window_bytes) channel_->pause_receiving(*this, true);
   arm_probe_timer();
 }
 

@@ -44,6 +44,8 @@ class StreamClient final : private rpc::ClientCall, private rpc::ChannelListener
     std::function<ClientMetadata()> current_metadata = {};
     // False for a stream that would begin again, such as a backup. After its first message it ends with any failure, and needs no probes.
     bool can_resume = true;
+    // As in rpc::ClientCall.
+    std::function<bool()> is_awaited = {};
   };
 
   // It connects on a later turn. `response` is any message of the response's type. Requires: `members` is not empty.
@@ -57,6 +59,8 @@ class StreamClient final : private rpc::ClientCall, private rpc::ChannelListener
 
   // The next serialized message, if one has arrived.
   std::optional<std::string> take();
+  // For a caller that takes each message at once, and buffers it itself.
+  void pause(bool is_paused);
   // How the stream has ended, once all its messages are taken.
   std::optional<rpc::Status> status() const { return messages_.empty() ? status_ : std::nullopt; }
   // The result is empty while a member serves the stream.
@@ -81,6 +85,7 @@ class StreamClient final : private rpc::ClientCall, private rpc::ChannelListener
   void on_metadata(std::string_view name, std::string_view value) override;
   void on_message(std::string_view message) override;
   void on_status(const rpc::Status& status) override;
+  bool is_awaited() override { return options_.is_awaited && options_.is_awaited(); }
   void on_probed(const rpc::Status& status);
   bool renew_metadata();
   void retry(std::string_view failure);
@@ -98,6 +103,7 @@ class StreamClient final : private rpc::ClientCall, private rpc::ChannelListener
   std::optional<base::Hash128> last_hash_;                     // the hash of a live query's last message
   std::deque<std::string> messages_;
   std::size_t buffered_bytes_ = 0;
+  bool is_paused_ = false;
   bool has_received_ = false;
   std::optional<rpc::Status> status_;
   std::string last_failure_;

@@ -1,21 +1,13 @@
-// core/service/leader/drop_eraser.h: the leader erases the rows of dropped tables, one step at a time.
+// core/service/leader/drop_eraser.h: the leader proposes one entry for each dropped table that still has rows.
 //
-//   waiting -> proposed -> waiting: a step follows after a rest, and only while the store keeps up
-//
-// The rows that are left are all of its state, so a new leader goes on where the last one has stopped.
+// It waits for feature level 23. The tables are all of its state, so a new leader goes on where the last one has stopped.
 #pragma once
-
-#include <optional>
-#include <string>
 
 #include "core/node/request/background_task.h"
 #include "core/node/request/reconciler.h"
 #include "core/service/request/call_context.h"
 
 namespace service::inline lockstep_internal {
-
-// Returns nullopt if there is nothing to erase now.
-std::optional<std::string> next_erase_command(const Machine& machine, const Limits& limits = {});
 
 class DropEraser final : public node::BackgroundTask {
  public:

@@ -34,7 +34,7 @@ void Ticker::stop() {
 
 // Whether the timers that wait for space may run. It is called for every entry, and mostly there are none.
 bool Ticker::may_unpark() const {
-  return context_.machine.tables().size(context_.machine.schema().parked()) > 0 && context_.allows(Growth::reserve);
+  return context_.machine.tables().size(context_.machine.schema().parked()) > 0 && context_.lets_timers_grow();
 }
 
 std::optional<base::Instant> Ticker::next_tick() const {
@@ -87,13 +87,14 @@ void Ticker::on_timer() {
   const base::Instant now = context_.world.clock.now();
   if (!at) return;
   if (*at > now) return arm(*at);
-  const bool may_grow = context_.allows(Growth::reserve);
-  const auto tick = [&](std::uint64_t timer_count) {
-    return encode({CommandKind::tick, context_.machine.build(), timer_count, may_grow ? "" : kTickWithoutGrowth});
-  };
+  const bool grows = context_.lets_timers_grow();
+  if (grows) context_.disks.forget_refused_ticks();
+  const std::string_view name = grows ? "" : refusal_count_ < 2 ? kTickWithoutGrowth : kTickThatParks;
+  const auto tick = [&](std::uint64_t timer_count) { return encode({CommandKind::tick, context_.machine.build(), timer_count, name}); };
   // Near a limit, the next entry must wait until the size of this one is known.
-  const bool is_near_limit = may_grow && (!context_.allows(Growth::rows) || context_.machine.is_short_of_space());
+  const bool is_near_limit = grows && (!context_.allows(Growth::rows) || context_.machine.is_short_of_space());
   std::uint64_t left = plan_round(is_near_limit ? 1 : extra_ticks_.size() + 1);
+  if (refusal_count_ > 0) left = 1;
   for (ExtraTick& extra : extra_ticks_) {
     if (left <= kTimersPerTick || extra.is_proposed) continue;
     extra.is_proposed = context_.replica.propose(tick(kTimersPerTick), {}, 0, extra).has_value();
@@ -103,7 +104,10 @@ void Ticker::on_timer() {
   if (!is_proposed_) arm(now + context_.config.heartbeat_interval / 10);
 }
 
-void Ticker::on_applied(std::string /*response*/) {
+void Ticker::on_applied(std::string response) {
+  const Answer answer = Answer::decode(std::move(response));
+  const bool is_refused = answer.is(Answer::Kind::error) && answer.is_error(status_of(node::ErrorId::no_space));
+  refusal_count_ = is_refused ? refusal_count_ + 1 : 0;
   rests_until_ = context_.world.clock.now() + std::min(round_cost_, kRestMax);
   is_proposed_ = false;
   schedule_tick();

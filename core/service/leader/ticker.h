@@ -6,6 +6,9 @@
 // The steps of tasks are timers too, so any amount of work may be due. The leader proposes it in *rounds*, one at a time. A round has as many
 // timers as fit into one share of a turn, by what their tables' timers have cost lately. If more is due, the leader first rests for as long
 // as the round took. So a client's write waits for at most one round.
+//
+// The executor refuses a tick whose changes do not fit on the disks. The ticker then tries the first timer alone, and if that is refused
+// too, parks it. So it does not hold up the task that would make space.
 #pragma once
 
 #include <array>
@@ -50,6 +53,7 @@ class Ticker final : private replica::Proposal {
   bool is_proposed_ = false;
   base::Duration round_cost_{};  // estimated, of the last round
   base::Instant rests_until_;
+  int refusal_count_ = 0;  // of the last rounds
   std::array<ExtraTick, 15> extra_ticks_;
   base::Instant armed_for_;
   io::Timer timer_{[this] { on_timer(); }};

@@ -141,6 +141,7 @@ TEST_CASE_FIXTURE(RelayCluster, "a version waits for a task in the list of an ea
   REQUIRE_EQ(deploy(3), 3);
   members[0]->run_at(node::kNewestLevel);
   REQUIRE_EQ(deploy(4), 3);
+  sim.run_for(5s);  // the feature level rises first, at its own poll
   REQUIRE_EQ(settled_version(), 3);
   REQUIRE(ignore("seconds"));
   CHECK_EQ(settled_version(), 3);

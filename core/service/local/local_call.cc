@@ -1,10 +1,15 @@
 #include "core/service/local/local_call.h"
 
 #include "core/base/assert.h"
-#include "core/rpc/message_reader.h"
 #include "io/work_list.h"
 
 namespace service::inline lockstep_internal {
+
+namespace {
+
+constexpr std::size_t kQueuedMessageBytes = 64;  // its node in the list
+
+}  // namespace
 
 LocalCall::LocalCall(Host& host, rpc::OpenCall::Kind kind, std::string_view path, std::string_view request, const rpc::CallOptions& options,
                      rpc::ClientCall& caller)
@@ -80,8 +85,34 @@ void LocalCall::send(std::initializer_list<std::string_view> parts) {
 void LocalCall::queue(std::string message) {
   ASSERT(stage_ == Stage::open);
   counts_->send(message.size());
-  queued_bytes_ += message.size() + rpc::kMessagePrefixBytes;  // so that empty messages count too
+  set_queued_bytes(queued_bytes_ + message.size() + kQueuedMessageBytes);
   messages_.push_back(std::move(message));
+}
+
+// The caller of a unary call takes its response at once.
+void LocalCall::set_queued_bytes(std::size_t bytes) {
+  if (caller_.kind == rpc::OpenCall::Kind::unary) queued_bytes_ = bytes;
+  else host_.memory().change(io::MemoryUse::streams, queued_bytes_, bytes);
+}
+
+// Unread streams fill three quarters of the memory. The rest is for those whose reader waits, or a program that reads its streams in turn
+// would wait for ever.
+bool LocalCall::has_memory() const {
+  const io::MemoryLedger& memory = host_.memory();
+  if (queued_bytes_ < memory.stream_bytes_max()) return true;
+  return queued_bytes_ == 0 && !memory.is_full() && caller_.user() != nullptr && caller_.user()->is_awaited();
+}
+
+// A caller pauses when it has unread messages itself.
+bool LocalCall::has_room(std::size_t queued_bytes_max) const {
+  return !caller_.is_paused && queued_bytes_ < queued_bytes_max && has_memory();
+}
+
+void LocalCall::offer_room() {
+  if (!caller_.wants_room || caller_.is_paused) return;
+  if (!has_memory()) return host_.postpone(memory_wait_);
+  caller_.wants_room = false;
+  receiver_->on_room();
 }
 
 void LocalCall::want_room() {
@@ -144,14 +175,14 @@ LocalCall::Outcome LocalCall::advance() {
     caller_.release_user()->on_status(status_);
     return Outcome::ended;
   }
-  if (std::exchange(caller_.wants_room, false)) receiver_->on_room();
+  offer_room();
   return Outcome::goes_on;
 }
 
 void LocalCall::deliver_message() {
   const std::string message = std::move(messages_.front());
   messages_.pop_front();
-  queued_bytes_ -= message.size() + rpc::kMessagePrefixBytes;
+  set_queued_bytes(queued_bytes_ - message.size() - kQueuedMessageBytes);
   host_.world().loop.budget().pay(io::Work::kilobyte, message.size() / 1024);
   caller_.user()->on_message(message);
 }

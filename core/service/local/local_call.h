@@ -22,17 +22,25 @@
 #include "core/rpc/open_call.h"
 #include "core/rpc/server.h"
 #include "core/service/protocol.h"
+#include "io/memory_ledger.h"
 
 namespace service::inline lockstep_internal {
 
 class LocalCall final : public base::ListNode<LocalCall>, private rpc::UnaryCall, private rpc::StreamCall, private rpc::CallOwner {
  public:
+  struct MemoryWait : base::ListNode<MemoryWait> {
+    LocalCall& call;
+  };
+
   class Host {
    public:
     virtual const io::World& world() const = 0;
     virtual rpc::Server* server() const = 0;  // null: the port is closed
+    virtual io::MemoryLedger& memory() = 0;
     // The host calls advance() later.
     virtual void schedule(LocalCall& call) = 0;
+    // Likewise, but after a pause.
+    virtual void postpone(MemoryWait& wait) = 0;
 
    protected:
     ~Host() = default;
@@ -45,6 +53,7 @@ class LocalCall final : public base::ListNode<LocalCall>, private rpc::UnaryCall
 
   LocalCall(Host& host, rpc::OpenCall::Kind kind, std::string_view path, std::string_view request, const rpc::CallOptions& options,
             rpc::ClientCall& caller);
+  ~LocalCall() { set_queued_bytes(0); }
 
   // Returns null unless the caller's call is open. Requires: it is one of a local channel.
   static LocalCall* of(const rpc::ClientCall& caller);
@@ -81,6 +90,7 @@ class LocalCall final : public base::ListNode<LocalCall>, private rpc::UnaryCall
   using rpc::StreamCall::send;
   void send(std::initializer_list<std::string_view> parts) override;
   std::size_t queued_bytes() const override { return queued_bytes_; }
+  bool has_room(std::size_t queued_bytes_max) const override;
   void want_room() override;
   void finish(const rpc::Status& status) override { answer(status); }
   void pause_receiving(bool /*paused*/) override {}  // the only request has arrived
@@ -95,6 +105,9 @@ class LocalCall final : public base::ListNode<LocalCall>, private rpc::UnaryCall
   void queue(std::string message);
   void answer(const rpc::Status& status);
   void deliver_message();
+  void set_queued_bytes(std::size_t bytes);
+  bool has_memory() const;
+  void offer_room();
 
   Host& host_;
   rpc::OpenCall caller_;
@@ -116,6 +129,7 @@ class LocalCall final : public base::ListNode<LocalCall>, private rpc::UnaryCall
   std::vector<std::pair<std::string_view, std::string>> response_metadata_;  // until the caller has it
   std::list<std::string> messages_;                                          // likewise
   std::size_t queued_bytes_ = 0;
+  MemoryWait memory_wait_{{}, *this};
   rpc::Status status_;  // once answered
 };
 

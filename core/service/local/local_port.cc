@@ -1,5 +1,6 @@
 #include "core/service/local/local_port.h"
 
+#include <chrono>
 #include <iterator>
 #include <utility>
 
@@ -59,8 +60,9 @@ class LocalPort::Channel final : public MemberChannel {
 
 LocalPort::~LocalPort() { ASSERT(server_ == nullptr); }
 
-void LocalPort::open(rpc::Server& server) {
+void LocalPort::open(rpc::Server& server, std::uint64_t memory_limit_bytes) {
   ASSERT(server_ == nullptr);
+  if (memory_limit_bytes > 0) memory_.set_bound(memory_limit_bytes / 4);
   server_ = &server;
 }
 
@@ -76,6 +78,17 @@ std::unique_ptr<MemberChannel> LocalPort::connect(rpc::ChannelListener& listener
 void LocalPort::schedule(LocalCall& call) {
   if (!call.is_linked()) due_.push_back(call);
   if (!std::exchange(is_hook_due_, true)) world_.loop.at_end_of_turn(hook_);
+}
+
+// The port asks again and again, because it does not hear when a reader begins to wait.
+void LocalPort::postpone(LocalCall::MemoryWait& wait) {
+  constexpr base::Duration kPause = std::chrono::milliseconds(20);
+  if (!wait.is_linked()) postponed_.push_back(wait);
+  if (!timer_.is_armed()) world_.clock.arm(timer_, world_.clock.now() + kPause);
+}
+
+void LocalPort::on_timer() {
+  while (!postponed_.is_empty()) schedule(postponed_.pop_front().call);
 }
 
 void LocalPort::on_end_of_turn() {

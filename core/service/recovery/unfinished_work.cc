@@ -39,8 +39,7 @@ std::string_view cause_text(FailureCause cause) {
 
 std::string parked_text(const std::string& reason) {
   if (reason == kParkedWhileDisabled) return "their handler is disabled";
-  return reason == kParkedWhileFull ? "the store or the leader's disk is full"
-                                    : "the index or migration " + reason.substr(1) + " is not complete";
+  return reason == kParkedWhileFull ? "the store or a disk is full" : "the index or migration " + reason.substr(1) + " is not complete";
 }
 
 void add_schema_work(const CallContext& context, std::vector<UnfinishedWork>& all) {
@@ -118,7 +117,7 @@ std::vector<UnfinishedWork> unfinished_work(const CallContext& context, const st
   add_unfinished(all, "lost", "", machine.work().earlier().list().lost_count(), "the list of failed work had no space for it");
 
   // Only the leader knows whether the timers that were parked for space may run again.
-  const bool may_grow = context.leadership.leader() == machine.member() && context.allows(Growth::reserve);
+  const bool may_grow = context.leadership.leader() == machine.member() && context.lets_timers_grow();
   for (const Deadline& first : parked) {
     const bool is_listed_above = first.reason == kParkedWhileHeld || is_failure(first.reason) || first.owner == WorkOwner::hook;
     if (is_listed_above || !machine.work().still_waits(first, may_grow)) continue;

@@ -40,7 +40,9 @@ std::optional<rpc::Status> CallContext::check_version(const Method& method) cons
                                                               "; finish the upgrade");
 }
 
-bool CallContext::allows(Growth growth, std::size_t bytes) const { return service::allows(quota->room_for(bytes), growth); }
+bool CallContext::allows(Growth growth, std::size_t bytes) const {
+  return service::allows(disks.have_followers_room_for(bytes) ? quota->room_for(bytes) : node::Room::none, growth);
+}
 
 void CallContext::send_position(rpc::CallContext& call) const {
   if (machine.schema().has_stale_reads()) call.set_response_metadata(kPositionHeader, to_text(position()));

@@ -13,6 +13,7 @@
 #include "core/service/batch_limits.h"
 #include "core/service/protocol.h"
 #include "core/service/request/callers.h"
+#include "core/service/request/cluster_room.h"
 #include "core/service/request/credential_checks.h"
 #include "core/service/request/held_calls.h"
 #include "core/service/request/known_time.h"
@@ -37,6 +38,7 @@ struct CallContext : node::Context {
   std::optional<rpc::Status> check_version(const Method& method) const;
   // Whether a command of this size may add to the store now.
   bool allows(Growth growth, std::size_t bytes = 0) const;
+  bool lets_timers_grow() const { return allows(Growth::reserve) && disks.has_room_for_refused_ticks(); }
   Position position() const { return {machine.members().lineage().id(), machine.applied().value()}; }
   bool has_reached(const Position& seen) const { return position().lineage == seen.lineage && position().index >= seen.index; }
   // After a read index this member has every state of its history that a client can have seen. A position without a lineage may be of any.
@@ -51,8 +53,9 @@ struct CallContext : node::Context {
   base::Instant suspect_runs_until = {};          // the timeout of a running delivery during which an earlier process has died
   std::optional<base::Instant> leaderless_since = {};
   KnownTime known_time{std::min<base::Duration>(machine.schema().definition().keys.lifetime / 32, std::chrono::seconds(1))};
-  Waiters waiters{loop, limits};
+  Waiters waiters{loop, limits, tuning.held_call_bytes / 2};
   CredentialChecks credentials{world, callers, machine.schema().definition().authenticator.has_value()};
+  ClusterRoom disks{*this};
   HeldCalls held{*this, waiters, credentials};
 };
 

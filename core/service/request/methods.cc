@@ -205,6 +205,7 @@ void Methods::serve_write(std::size_t position, rpc::UnaryCall& call, std::strin
   // Without unknown fields, protobuf's order is that of the numbers.
   if (flat != nullptr) lockstep::detail::append_flat_message(bytes, message, *flat, lockstep::detail::FieldOrder::unknown_last);
   else lockstep::detail::append_message(bytes, message, lockstep::detail::FieldOrder::unknown_last);
+  renew_if_large(requests_[position], request.size());
   const std::string fault = context_.machine.store().row_check().fault_in_request(method.name, std::string_view(bytes).substr(header_size));
   if (!fault.empty()) return call.fail(failure(rpc::StatusCode::invalid_argument, "earlier builds could not read this request: " + fault));
   writes_.take(context_, writes_).start(call, std::move(caller), std::move(bytes), command.retry_id(), method.may_wait, key_lifetime);

@@ -34,9 +34,12 @@ void ReadCall::on_read_refused(node::ErrorId why) { finish().fail(status_of(why)
 void ReadCall::run_slice() {
   const Answer answer = context_.read(method_, request_, caller_);
   if (!answer.is(Answer::Kind::wait)) {
+    const bool is_large = answer.is(Answer::Kind::response) && answer.encoded().size() > context_.tuning.small_answer_bytes;
+    if (is_large && !call_->may_build(0, *this)) return context_.waiters.leave(*this);
     if (!context_.is_stopped) context_.send_position(*call_);
     return node::respond(finish(), answer.encoded());
   }
+  call_->stop_building();
   const std::optional<rpc::Status> refused = context_.held.hold(*this, *call_, caller_, request_.size());
   if (refused) return finish().fail(*refused);
   context_.waiters.park(*this, Waiters::Kind::read, answer.payload());
@@ -45,6 +48,7 @@ void ReadCall::run_slice() {
 rpc::UnaryCall& ReadCall::finish() {
   stop_waiting();
   Sliced::unlink();
+  MemoryWaiter::unlink();
   context_.waiters.leave(*this);
   context_.held.release(*this);
   base::release(request_);

@@ -2,10 +2,11 @@
 //
 //   idle -> waiting for a read index -> waiting for its slice -> idle
 //                                          ^          |
-//                                          '- parked <'
+//                                          '- parked <'  or waiting for memory
 //
 // A stale read skips the read index, unless this member's state may be older than the client's position. A parked read needs no new one,
-// because the member's state only becomes newer.
+// because the member's state only becomes newer. A read whose response is large, while clients have not read earlier ones, drops it and
+// runs again when there is memory.
 #pragma once
 
 #include <optional>
@@ -15,10 +16,16 @@
 #include "core/node/pool.h"
 #include "core/node/request/linearizable_read.h"
 #include "core/service/request/call_context.h"
+#include "io/memory_ledger.h"
 
 namespace service::inline lockstep_internal {
 
-class ReadCall final : private node::ReadIndexWait, private node::Sliced, private rpc::CallCancelled, private Waiter, private HeldCall {
+class ReadCall final : private node::ReadIndexWait,
+                       private node::Sliced,
+                       private rpc::CallCancelled,
+                       private Waiter,
+                       private HeldCall,
+                       private io::MemoryWaiter {
  public:
   struct Staleness {
     bool is_allowed = false;
@@ -37,6 +44,7 @@ class ReadCall final : private node::ReadIndexWait, private node::Sliced, privat
   std::uint64_t connection() const override { return call_->connection(); }
   void on_cancelled() override { finish(); }
   void on_woken() override { context_.slices.add(*this); }
+  void on_memory() override { context_.slices.add(*this); }
   void on_cut_off(const rpc::Status& status) override { finish().fail(status); }
   rpc::UnaryCall& finish();  // returns to the pool; the caller must end the call
 

@@ -4,21 +4,24 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "io/slice.h"
 #include "io/work_list.h"
 
 namespace service::inline lockstep_internal {
 
 namespace {
 
-// The line has its name, and the index has each key again.
-std::size_t bytes_of(const WaitLine& line) { return 2 * line.name.size() + line.links.size() * (sizeof(WaitLink) + sizeof(WaitRange)); }
+// The line has its name, and the index has each key twice.
+std::size_t bytes_of(const WaitLine& line) {
+  constexpr std::size_t kMapNodeBytes = 96;
+  return 3 * line.name.size() + sizeof(WaitLine) + kMapNodeBytes +
+         line.links.size() * (sizeof(WaitLink) + sizeof(WaitRange) + kMapNodeBytes);
+}
 
 }  // namespace
 
 void Waiters::park(Waiter& waiter, Kind kind, std::string_view reads, std::uint64_t session) {
   WaitLine& line = line_of(kind, reads);
-  WaitLine* const old = detach(waiter);
+  WaitLine* const old = detach(waiter, false);
   line.parked.push_back(waiter);
   waiter.line_ = &line;
   waiter.session_ = session;
@@ -29,11 +32,11 @@ void Waiters::park(Waiter& waiter, Kind kind, std::string_view reads, std::uint6
 }
 
 void Waiters::leave(Waiter& waiter) {
-  if (WaitLine* const line = detach(waiter)) erase_if_empty(*line);
+  if (WaitLine* const line = detach(waiter, true)) erase_if_empty(*line);
 }
 
 // Returns the waiter's line, if it has one.
-WaitLine* Waiters::detach(Waiter& waiter) {
+WaitLine* Waiters::detach(Waiter& waiter, bool has_left) {
   if (waiter.line_ == nullptr) return nullptr;
   WaitLine& line = *std::exchange(waiter.line_, nullptr);
   waiter.unlink();
@@ -46,17 +49,20 @@ WaitLine* Waiters::detach(Waiter& waiter) {
   if (std::exchange(waiter.is_woken_, false)) {
     --line.woken;
     line.notifications -= std::min<std::size_t>(line.notifications, 1);
+    line.streak = has_left ? line.streak + 1 : 0;
     wake_next(line);
   }
   return &line;
 }
 
 WaitLine& Waiters::line_of(Kind kind, std::string_view reads) {
-  const auto [found, is_new] = lines_.try_emplace(static_cast<char>(kind) + std::string(reads));
+  std::string name = static_cast<char>(kind) + std::string(reads);
+  if (bytes_ >= exact_bytes_max_ && !lines_.contains(name)) name = static_cast<char>(kind) + ReadSet::coarsen(reads, limits_);
+  const auto [found, is_new] = lines_.try_emplace(std::move(name));
   WaitLine& line = found->second;
   if (!is_new) return line;
   line.name = found->first;
-  const std::vector<node::RangeBounds> bounds = ReadSet::decode(reads);
+  const std::vector<node::RangeBounds> bounds = ReadSet::decode(line.name.substr(1));
   loop_.budget().pay(io::Work::operation, bounds.size());
   line.links = std::vector<WaitLink>(bounds.size());
   for (std::size_t i = 0; i < bounds.size(); ++i) {
@@ -82,40 +88,60 @@ void Waiters::erase_if_empty(WaitLine& line) {
 
 void Waiters::on_changed(TableId table, std::string_view key, bool is_put) {
   if (ranges_.is_empty()) return;
-  set_wake_key(key_, table, key, limits_);
-  notify_key(is_put);
+  set_wake_key(key_, table, key);
+  mark_ranges(is_put);
 }
 
 void Waiters::on_notified(std::string_view condition) {
   if (ranges_.is_empty()) return;
-  set_condition_key(key_, condition, limits_);
-  notify_key(true);
+  set_condition_key(key_, condition);
+  mark_ranges(true);
 }
 
-// One entry may affect any number of lines. When they exceed its share of the turn, all lines are notified on later turns instead.
-void Waiters::notify_key(bool counts) {
-  if (entry_cost_ >= io::kTurnShare) return;
-  io::Budget& budget = loop_.budget();
-  const base::Duration before = budget.spent() - entry_cost_;
-  const auto notify_range = [&](WaitRange& range) {
-    for (std::size_t left = range.count; left > 0 && entry_cost_ < io::kTurnShare; --left) {
-      WaitLink& link = range.links.pop_front();
-      range.links.push_back(link);
-      notify(*link.line, counts);
-      entry_cost_ = budget.spent() - before;
-    }
-    return entry_cost_ < io::kTurnShare;
+// Any number of ranges may contain a key. If they would cost more than the entry itself, all lines are notified instead.
+void Waiters::mark_ranges(bool counts) {
+  constexpr std::int64_t kMarksPerChange = 25;
+  if (marks_left_ < 0) return;
+  marks_left_ += kMarksPerChange;
+  const auto mark = [&](WaitRange& range) {
+    loop_.budget().pay(io::Work::key_seen);
+    range.due.take_all(range.links);
+    if (counts) ++range.new_count;
+    if (!range.is_linked()) changed_.push_back(range);
+    return --marks_left_ >= 0;
   };
-  WaitRange* const single = ranges_.single(key_);
-  const bool is_complete = (single == nullptr || notify_range(*single)) && ranges_.visit_ranges(key_, std::nullopt, notify_range);
-  if (!is_complete) notify_all();
+  if (WaitRange* const single = ranges_.single(key_)) mark(*single);
+  if (!ranges_.visit_ranges(key_, std::nullopt, mark)) notify_all();
 }
 
-void Waiters::notify(WaitLine& line, bool counts) {
+void Waiters::on_entry_end() {
+  marks_left_ = kMarksPerEntry;
+  if (!changed_.is_empty()) notify_some();
+}
+
+void Waiters::notify_some() {
+  const io::Slice slice = io::Slice::beside_others(loop_.budget());
+  while (!changed_.is_empty() && !slice.is_over()) {
+    // The ranges take turns, or one that changes all the time would keep the others waiting.
+    WaitRange& range = changed_.pop_front();
+    if (range.due.is_empty()) {
+      range.new_count = 0;
+      continue;
+    }
+    changed_.push_back(range);
+    WaitLink& link = range.due.pop_front();
+    range.links.push_back(link);
+    notify(*link.line, range.new_count);
+  }
+  if (swept_to_) sweep(slice);
+  if (!changed_.is_empty() || swept_to_) loop_.on_next_turn(hook_);
+}
+
+void Waiters::notify(WaitLine& line, std::size_t new_count) {
   loop_.budget().pay(io::Work::key_seen);
   line.notified.take_all(line.parked);
   if (line.notified.is_empty()) return;
-  if (counts) ++line.notifications;
+  line.notifications += new_count;
   wake_next(line);
 }
 
@@ -132,13 +158,12 @@ void Waiters::notify_all() {
   loop_.on_next_turn(hook_);
 }
 
-void Waiters::on_end_of_turn() {
-  const io::Slice slice = io::Slice::beside_others(loop_.budget());
+// Each call takes at least one step, so that a stream of changes cannot keep the sweep from ending.
+void Waiters::sweep(const io::Slice& slice) {
   auto next = lines_.lower_bound(*swept_to_);
-  for (; next != lines_.end() && !slice.is_over(); ++next) notify(next->second, true);
+  for (bool is_first = true; next != lines_.end() && (std::exchange(is_first, false) || !slice.is_over()); ++next) notify(next->second, 1);
   if (next == lines_.end() && !std::exchange(sweeps_again_, false)) return swept_to_.reset();
   swept_to_ = next == lines_.end() ? std::string() : next->first;
-  loop_.on_next_turn(hook_);
 }
 
 void Waiters::wake(Waiter& waiter) {
@@ -150,10 +175,14 @@ void Waiters::wake(Waiter& waiter) {
 }
 
 void Waiters::wake_next(WaitLine& line) {
+  constexpr std::size_t kWritesWokenMax = 1024;  // they share one sync, and more would make the turn long
   const bool is_of_reads = Kind{line.name.front()} == Kind::read;
-  const std::size_t woken_max = is_of_reads ? limits_.reads_woken_at_once : std::max<std::size_t>(line.notifications, 1);
+  const std::size_t writes_max = std::clamp<std::size_t>(std::max(line.notifications, line.streak / 2), 1, kWritesWokenMax);
+  const std::size_t woken_max = is_of_reads ? limits_.reads_woken_at_once : writes_max;
   while (!line.notified.is_empty() && line.woken < woken_max) wake(line.notified.front());
-  if (line.notified.is_empty()) line.notifications = std::min(line.notifications, line.woken);
+  if (!line.notified.is_empty()) return;
+  line.notifications = std::min(line.notifications, line.woken);
+  line.streak = 0;
 }
 
 }  // namespace service

@@ -6,7 +6,11 @@
 //
 // Waiters with the same read set form a *line*. A change may satisfy any number of a line's writes, or none. If all tried at once, all
 // would find the same new job and propose an entry for it. So only as many are woken at a time as there were new rows or notifications, and
-// the next is woken when one of them is done. Reads have lines of their own, which are woken in batches to keep turns short.
+// the next is woken when one of them is done. But one row may satisfy thousands, such as a count of tokens. So the number also grows
+// while the woken writes succeed. Reads have lines of their own, which are woken in batches to keep turns short.
+//
+// A change first only marks the ranges that contain its key. Their lines are notified when its entry ends, in as many turns as that needs.
+// So an entry costs its changes plus the lines, and not their product.
 #pragma once
 
 #include <cstddef>
@@ -19,10 +23,10 @@
 #include <vector>
 
 #include "core/base/intrusive_list.h"
-#include "core/base/time.h"
 #include "core/node/range_index.h"
 #include "core/service/state/read_set.h"
 #include "io/loop.h"
+#include "io/slice.h"
 
 namespace service::inline lockstep_internal {
 
@@ -50,8 +54,11 @@ struct WaitLink : base::ListNode<WaitLink> {
   WaitLine* line = nullptr;
   WaitRange* range = nullptr;
 };
-struct WaitRange : node::RangeNode<WaitRange> {
+// While any of its links is due, it is in the list of changed ranges.
+struct WaitRange : node::RangeNode<WaitRange>, base::ListNode<WaitRange> {
   base::IntrusiveList<WaitLink> links;
+  base::IntrusiveList<WaitLink> due;  // whose lines have yet to be notified
+  std::size_t new_count = 0;          // of the rows and notifications for which they are due
 };
 struct WaitLine {
   std::string_view name;  // the kind of its waiters, and the encoded read set
@@ -60,14 +67,16 @@ struct WaitLine {
   base::IntrusiveList<Waiter> notified;
   std::size_t woken = 0;
   std::size_t notifications = 0;  // that no woken call has used yet
+  std::size_t streak = 0;         // the woken calls that have left since one has parked again
 };
 
 class Waiters final {
  public:
   enum class Kind : char { read = 'r', write = 'w' };
 
-  // Both outlive it.
-  Waiters(io::Loop& loop, const Limits& limits) : loop_(loop), limits_(limits) {}
+  // Both references outlive it. Once the read sets need `exact_bytes_max`, further ones become coarse.
+  Waiters(io::Loop& loop, const Limits& limits, std::size_t exact_bytes_max)
+      : loop_(loop), limits_(limits), exact_bytes_max_(exact_bytes_max) {}
 
   // `reads` is an encoded ReadSet. `session` may be 0.
   void park(Waiter& waiter, Kind kind, std::string_view reads, std::uint64_t session = 0);
@@ -77,7 +86,7 @@ class Waiters final {
   // These are called while an entry is applied.
   void on_changed(TableId table, std::string_view key, bool is_put);
   void on_notified(std::string_view condition);
-  void on_entry_end() { entry_cost_ = {}; }
+  void on_entry_end();
   // Wakes the session's calls, because an earlier attempt of one may have been executed through another member.
   void wake_session(std::uint64_t session);
   // Wakes all waiting calls, spread over the next turns.
@@ -88,27 +97,33 @@ class Waiters final {
   std::size_t bytes() const { return bytes_; }
 
  private:
-  void on_end_of_turn();
+  // An entry may mark so many ranges, which takes one share of a turn, and a few more for each of its changes.
+  static constexpr std::int64_t kMarksPerEntry = 30'000;
+
   WaitLine& line_of(Kind kind, std::string_view reads);
-  WaitLine* detach(Waiter& waiter);
+  WaitLine* detach(Waiter& waiter, bool has_left);
   void erase_if_empty(WaitLine& line);
-  void notify_key(bool counts);
-  void notify(WaitLine& line, bool counts);
+  void mark_ranges(bool counts);
+  void notify_some();
+  void sweep(const io::Slice& slice);
+  void notify(WaitLine& line, std::size_t new_count);
   void wake(Waiter& waiter);
   void wake_next(WaitLine& line);
 
   io::Loop& loop_;
   const Limits& limits_;
+  const std::size_t exact_bytes_max_;
   node::RangeIndex<WaitRange> ranges_;
+  base::IntrusiveList<WaitRange> changed_;
   std::map<std::string, WaitLine, std::less<>> lines_;  // by name; none is empty
   std::multimap<std::uint64_t, Waiter*> by_session_;
   std::size_t size_ = 0;
   std::size_t bytes_ = 0;
-  std::string key_;                      // the wake key that has changed
-  base::Duration entry_cost_{};          // the cost of finding and waking the waiters of this entry's changes
-  std::optional<std::string> swept_to_;  // notify_all() continues with the lines from this name on
-  bool sweeps_again_ = false;            // and then begins anew
-  io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
+  std::string key_;                           // the wake key that has changed
+  std::int64_t marks_left_ = kMarksPerEntry;  // negative: this entry has notified all lines instead
+  std::optional<std::string> swept_to_;       // notify_all() continues with the lines from this name on
+  bool sweeps_again_ = false;                 // and then begins anew
+  io::EndOfTurn hook_{[this] { notify_some(); }};
 };
 
 }  // namespace service

@@ -14,10 +14,13 @@ namespace service::inline lockstep_internal {
 
 namespace {
 
-// The caches of rows and of packs each get an eighth of the memory that neither the keys nor the rest of the member can claim.
-Options with_caches(Options options) {
+// The caches of rows and of packs each get an eighth of the memory that neither the keys nor the rest of the member can claim. The changes
+// of one entry get a quarter of the limit, but enough for an entry of large rows.
+Options with_memory_shares(Options options) {
   constexpr std::uint64_t kLookupCacheMax = 512U << 20U;
   options.tuning.store_lookup_cache_bytes += std::min(node::spare_memory_bytes(options.config) / 8, kLookupCacheMax);
+  if (const std::uint64_t limit = options.config.memory_limit_bytes; limit > 0)
+    options.limits.entry_memory_bytes_max = std::max(limit / 4, options.limits.entry_bytes_max / 8 * 9);
   return options;
 }
 
@@ -25,7 +28,7 @@ class ServiceApplication final : public node::Application {
  public:
   ServiceApplication(const io::World& world, std::unique_ptr<lockstep::Service> service, Options options)
       : observer_(world.observer),
-        options_(with_caches(std::move(options))),
+        options_(with_memory_shares(std::move(options))),
         schema_(std::move(service)),
         machine_(world, node::store_options(options_.tuning), schema_, options_.config.understood_level,
                  options_.config.build + options_.libraries, options_.limits, options_.config.election_timeout) {
@@ -63,6 +66,8 @@ class ServiceApplication final : public node::Application {
     peers.add_level(version_path_, schema_.definition().version, [this] { return static_cast<std::uint32_t>(machine_.header().version); });
     peers.add_ungated(kPeerCrashPath,
                       [this](std::string_view /*request*/) { return running_ != nullptr ? running_->crash_report() : std::nullopt; });
+    peers.add_ungated(kPeerRoomPath,
+                      [this](std::string_view /*request*/) { return running_ != nullptr ? running_->room_report() : std::nullopt; });
     peers.add_ungated(kPeerSchemaPath, [this](std::string_view request) {
       return running_ != nullptr ? running_->old_state().respond(request) : std::nullopt;
     });

@@ -63,6 +63,7 @@ RunningService::RunningService(const node::MemberParts& parts, Machine& machine,
       ticker_(context_) {
   for (const lockstep::detail::OutboxDefinition& outbox : machine.schema().definition().outboxes) senders_.emplace_back(context_, outbox);
   machine.applier().set_listener(this);
+  machine.executor().set_disk_gate(&context_.disks);
   machine.calls().set_room(
       [this](std::size_t bytes) { return context_.quota != nullptr ? context_.quota->room_for(bytes) : node::Room::enough; });
   context_.world.clock.arm(timer_, context_.world.clock.now() + context_.config.election_timeout);
@@ -70,6 +71,7 @@ RunningService::RunningService(const node::MemberParts& parts, Machine& machine,
 
 RunningService::~RunningService() {
   context_.machine.applier().set_listener(nullptr);
+  context_.machine.executor().set_disk_gate(nullptr);
   context_.machine.calls().set_room({});
 }
 
@@ -77,11 +79,17 @@ std::optional<std::string> RunningService::crash_report() const {
   return context_.is_stopped || context_.is_stopping ? std::nullopt : std::optional(own_crash_report(context_));
 }
 
+std::optional<std::string> RunningService::room_report() const {
+  const bool has_store = !context_.is_stopped && !context_.is_stopping && !context_.replica.is_fenced();
+  return has_store ? std::optional(context_.disks.report()) : std::nullopt;
+}
+
 // Looks after the work whose wait can end without an entry.
 void RunningService::on_timer() {
   if (context_.is_stopped) return;
   context_.world.clock.arm(timer_, context_.world.clock.now() + context_.config.election_timeout);
   ticker_.schedule_tick();
+  freer_.wake();
   update_health();
   hand_over_if_unfit();
 
@@ -187,7 +195,8 @@ base::Status RunningService::on_serving() {
 
 // The program of an embedded member is its operator, so it must also reach a cluster that waits below the floor.
 void RunningService::open_local_port() {
-  if (local_port_ != nullptr && !std::exchange(is_local_port_open_, true)) local_port_->open(port_->server());
+  if (local_port_ != nullptr && !std::exchange(is_local_port_open_, true))
+    local_port_->open(port_->server(), context_.config.memory_limit_bytes);
 }
 
 void RunningService::on_port_closing() {
@@ -202,6 +211,7 @@ void RunningService::on_leader(base::MemberId leader) {
   if (leader != base::MemberId::none) context_.leaderless_since.reset();
   else if (!context_.leaderless_since) context_.leaderless_since = context_.world.clock.now();
   update_health();
+  context_.disks.on_leader(leader);
   ticker_.on_leader(leader);
   for (OutboxSender& sender : senders_) sender.on_leader(leader);
 }
@@ -215,6 +225,7 @@ void RunningService::update_health() {
 void RunningService::on_applied() {
   context_.known_time.learn(context_.world.clock.now(), context_.machine.header().now);
   context_.waiters.on_entry_end();
+  freer_.on_applied();
   if (context_.quota != nullptr) context_.quota->check_size_soon();
   schedule_leader_work();
 }
@@ -268,6 +279,8 @@ void RunningService::add_metrics(node::MetricsText& text) {
   text.gauge("lockstep_service_waiting_calls", "Calls, cursors and distinct live queries on this member that wait for a change.",
              context_.waiters.size());
   text.gauge("lockstep_service_sessions", "Open sessions.", machine.tables().size(machine.schema().sessions()));
+  text.gauge("lockstep_service_dead_rows", "Dropped or erased rows that this member has yet to delete from its store.",
+             machine.tables().dead_rows().count());
   if (definition.keys_since != kNoVersion) {
     text.gauge("lockstep_service_idempotency_keys", "Stored idempotency keys.", machine.tables().size(machine.schema().keys()));
     text.gauge("lockstep_service_idempotency_keys_max", "The count from which new idempotency keys are refused.",
@@ -312,6 +325,8 @@ void RunningService::stop() {
   timer_.disarm();
   upgrade_.cancel();
   ticker_.stop();
+  freer_.stop();
+  context_.disks.on_leader(base::MemberId::none);
   crash_reporter_.stop();
   old_state_.stop();
   start_check_.stop();

@@ -15,6 +15,7 @@
 #include "core/service/leader/ticker.h"
 #include "core/service/recovery/crash_reporter.h"
 #include "core/service/recovery/old_state.h"
+#include "core/service/recovery/row_freer.h"
 #include "core/service/recovery/start_check.h"
 #include "core/service/request/callers.h"
 #include "core/service/server/application.h"
@@ -32,6 +33,8 @@ class RunningService final : public node::RunningApplication, private MachineLis
 
   // The response on kPeerCrashPath, or nullopt if the member cannot respond now.
   std::optional<std::string> crash_report() const;
+  // Likewise on kPeerRoomPath.
+  std::optional<std::string> room_report() const;
   OldStateRecovery& old_state() { return old_state_; }
 
  private:
@@ -100,6 +103,7 @@ class RunningService final : public node::RunningApplication, private MachineLis
   Observer observer_;
   Ticker ticker_;
   std::list<OutboxSender> senders_;  // one for each outbox
+  RowFreer freer_{context_};
   CrashReporter crash_reporter_{context_};
   OldStateRecovery old_state_{context_};
   StartCheck start_check_{context_, [this] { schedule_leader_work(); }};

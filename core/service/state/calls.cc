@@ -50,6 +50,7 @@ base::Status Calls::call(EntryContext& entry) {
   if (!known && state_.has_alarm(etcdserverpb::CORRUPT)) known = Answer::error(status_of(node::ErrorId::corrupt));
   if (known) {
     answer = std::move(*known);
+    entry.is_known = true;
     return entry.rows.status();
   }
   const std::optional<std::size_t> method = state_.schema().find_write(command.name);
@@ -93,6 +94,7 @@ base::Status Calls::refuse_for_room(EntryContext& entry) {
 
 base::Result<Calls::Trial> Calls::try_call(std::string_view command, std::string_view caller) {
   Transaction rows = handlers_.begin();
+  if (state_.logs_outcomes()) rows.prepare_outcome(command.size(), state_.limits());
   Command decoded = *decode(command);
   decoded.stamp.wall = world_.clock.wall_now();
   const bool renews = decoded.session != 0 && Sessions(state_.schema(), rows, caller, state_.header().now).needs_renewal(decoded.session);

@@ -71,6 +71,8 @@ base::Result<std::optional<std::string_view>> Draft::get(TableId table, std::str
   return change->is_put ? std::optional(change->value()) : std::nullopt;
 }
 
+void Draft::reserve_for(TableId table, std::string_view key) { applied_.reserve_for(table, key); }
+
 std::optional<std::string> Draft::seek(TableId table, std::string_view key, Seek where) const {
   if (!has_changes(table)) return applied_.seek(table, key, where);
   std::optional<std::string> applied = seek_applied(table, key, where);
@@ -222,11 +224,21 @@ std::int64_t Draft::growth(TableId end) const {
   return rows;
 }
 
-base::Result<std::size_t> Draft::added_bytes(const std::function<bool(TableId)>& counts) {
-  std::size_t added = 0;
+void Draft::reopen(std::size_t count) {
+  ASSERT(open_count_ <= count && count <= changes_.size());
+  open_count_ = count;
+}
+
+std::size_t Draft::written_bytes(const std::function<bool(TableId)>& counts) const {
+  std::size_t bytes = 0;
   for (const Change& change : open_changes()) {
-    if (change.is_put && counts(change.table)) added += change.key_size + change.value_size;
+    if (change.is_put && counts(change.table)) bytes += change.key_size + change.value_size;
   }
+  return bytes;
+}
+
+base::Result<std::size_t> Draft::added_bytes(const std::function<bool(TableId)>& counts, std::size_t weight) {
+  std::size_t added = weight * written_bytes(counts);
   for (const Change& change : open_changes()) {
     if (added == 0) break;
     if (!counts(change.table) || !has_existed(change)) continue;

@@ -70,6 +70,8 @@ class Draft final : public TableKeys {
 
   // A view is valid until the next call. An error is the disk's.
   base::Result<std::optional<std::string_view>> get(TableId table, std::string_view key, ReadKind kind = ReadKind::scan);
+  // As in Tables.
+  void reserve_for(TableId table, std::string_view key);
   void put(TableId table, std::string_view key, std::string_view value) { add(table, key, value, true); }
   // Returns false, and adds no change, if there is no such row.
   bool erase(TableId table, std::string_view key);
@@ -80,9 +82,14 @@ class Draft final : public TableKeys {
   std::int64_t growth(TableId end) const;
   // Returns the bytes of keys and values that it adds to the tables that `counts` selects, or 0 if they do not grow. It reads replaced
   // rows, but only until they outweigh the new ones. It fails only on a disk error.
-  base::Result<std::size_t> added_bytes(const std::function<bool(TableId)>& counts);
+  // Each new byte counts `weight` times.
+  base::Result<std::size_t> added_bytes(const std::function<bool(TableId)>& counts, std::size_t weight = 1);
+  // The bytes of keys and values that it puts into those tables, whatever they replace.
+  std::size_t written_bytes(const std::function<bool(TableId)>& counts) const;
   void roll_back();
   void commit() { open_count_ = 0; }
+  // Extends it to the last `count` changes. Requires: drop_applied() was not called since the first of them.
+  void reopen(std::size_t count);
 
   // --- the queue ---
   const std::deque<Change>& changes() const { return changes_; }

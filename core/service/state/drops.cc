@@ -120,7 +120,6 @@ void erase_dropped(Transaction& rows, const TableKeys& tables, const StoredSchem
   const bool are_timers = has_deadlines(stored, table);
   for (std::uint64_t erased = 0; erased < count && tables.size(*id) > 0; ++erased) {
     const std::string key(*rows.seek(*id, {}, lockstep::detail::Seek::at_or_after));
-    if (erased > 0 && rows.exceeds_entry(key.size())) return;  // the next command goes on
     if (are_timers) rows.set_timer(*id, key, std::nullopt);
     else rows.erase(*id, key);
   }

@@ -1,7 +1,8 @@
 // core/service/state/drops.h: when a table may be dropped, and how its rows go.
 //
 //   planned   A build declares the drop. Its version waits while there is an obstacle.
-//   dropped   The cluster has that version. No handler uses the table, none of its work runs, and the leader erases its rows in steps.
+//   dropped   The cluster has that version. No handler uses the table, none of its work runs, and one entry removes its rows
+//             (table_dropper.h).
 //
 // These rules depend only on a stored schema and the rows, and never on this build's declarations.
 #pragma once
@@ -32,9 +33,9 @@ std::string loss_text(const TableKeys& tables, const StoredSchema& planned, std:
 
 // The dropped tables that still have rows.
 std::vector<TableId> unerased_tables(const TableKeys& tables, const StoredSchema& stored);
-// Whether erasing a row of this table reads the disk.
+// Whether each row of this table has a row in `$deadlines` or `$parked`.
 bool has_deadlines(const StoredSchema& stored, std::string_view table);
-// Has no effect unless the table is dropped. `rows` is a transaction on `tables`.
+// One step of a drop below feature level 23. It has no effect unless the table is dropped. `rows` is a transaction on `tables`.
 void erase_dropped(Transaction& rows, const TableKeys& tables, const StoredSchema& stored, std::string_view table, std::uint64_t count);
 
 }  // namespace service

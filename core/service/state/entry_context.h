@@ -42,6 +42,12 @@ struct EntryContext {
     answer = Answer::error(why);
     return {};
   }
+  // The entry's changes are dropped, and with them what its handlers have caused.
+  void drop_results() {
+    conditions.clear();
+    wakes_all = false;
+    reports = {};
+  }
   // The member writes the line once the entry is applied.
   void log(lockstep::LogLevel level, std::string message, std::vector<lockstep::LogField> fields) {
     reports.lines.push_back({level, std::move(message), std::move(fields)});
@@ -63,6 +69,8 @@ struct EntryContext {
   // These are results of the entry, beside its answer and its changes.
   std::string conditions = {};  // as in LoggedOutcome
   bool wakes_all = false;
+  bool drops_table = false;
+  bool is_known = false;      // the answer needs no handler, and may be that of an earlier attempt
   bool is_cut_short = false;  // a tick has ended after `step` timers, although more may be due
   EntryReports reports = {};
 };

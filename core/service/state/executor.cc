@@ -1,6 +1,7 @@
 #include "core/service/state/executor.h"
 
 #include <algorithm>
+#include <array>
 #include <span>
 #include <utility>
 #include <vector>
@@ -19,6 +20,14 @@ namespace {
 constexpr std::size_t kOutcomeOverheadBytes = 256;
 // The log gets no larger request that is refused for lack of room, so retries cannot use up the space that erasures need.
 constexpr std::size_t kRefusedRequestBytesMax = 16U << 10U;
+
+// The other commands change a few small rows, and an operator may need them to make space.
+bool may_change_much(const Command& command) {
+  if (command.kind == CommandKind::tick) return command.name != kTickThatParks;
+  constexpr std::array kKinds = {CommandKind::call, CommandKind::outbox_result, CommandKind::edit, CommandKind::retry_work,
+                                 CommandKind::set_version};
+  return std::ranges::contains(kKinds, command.kind);
+}
 
 }  // namespace
 
@@ -55,7 +64,7 @@ base::Duration Executor::pause_for(const Command& command) const {
   if (slow.is_empty()) return {};
   if (command.kind == CommandKind::edit) return slow.pause_for(kEditHandler);
   if (command.kind == CommandKind::tick) {
-    const std::optional<Deadline> first = work_.next(command.name != kTickWithoutGrowth);
+    const std::optional<Deadline> first = work_.next(command.may_grow());
     return first ? slow.pause_for(first->table) : base::Duration();
   }
   if (command.kind != CommandKind::set_version) return slow.pause_for(command.name);
@@ -76,7 +85,7 @@ base::Status Executor::evaluate(const replica::Command& logged, const Command& c
   state_.schema().definition().run.fills_whole_indexes = earlier == nullptr;
 
   Transaction rows = handlers_.begin();
-  if (place == RunPlace::before_log) rows.prepare_outcome(logged.bytes.size() + kOutcomeOverheadBytes, state_.limits().entry_bytes_max);
+  if (place == RunPlace::before_log) rows.prepare_outcome(logged.bytes.size() + kOutcomeOverheadBytes, state_.limits());
   answer_.begin_response();
   EntryContext entry{.rows = rows,
                      .earlier = earlier,
@@ -90,16 +99,55 @@ base::Status Executor::evaluate(const replica::Command& logged, const Command& c
   crashes_.add_skips(entry);
   versions_.forget_finished_tasks();
   if (!rows.status()) return rows.status();
+  const base::Result<bool> is_kept = place == RunPlace::before_log ? keep_if_disks_have_room(entry) : true;
+  if (!is_kept) return base::fail(is_kept.error());
 
   // The entry has the command as it was evaluated. One that is committed is not stored again.
   std::string shorter_tick;
   std::string_view bytes = place == RunPlace::after_commit ? "" : logged.bytes;
   if (entry.is_cut_short) bytes = shorter_tick = encode({command.kind, command.session, entry.step, command.name});
-  if (entry.reports.refused_bytes > 0 && command.payload.size() > kRefusedRequestBytesMax) bytes.remove_suffix(command.payload.size());
+  const bool is_refused_call = command.kind == CommandKind::call && (!*is_kept || entry.reports.refused_bytes > 0);
+  if (is_refused_call && command.payload.size() > kRefusedRequestBytesMax) bytes.remove_suffix(command.payload.size());
   const std::size_t command_at = record.size() + 1 + base::varint_size(bytes.size());
   finish(entry, logged.id, bytes, record);
   if (!bytes.empty()) write_stamp(std::span(record).subspan(command_at, bytes.size()), command.stamp);
   return {};
+}
+
+base::Result<bool> Executor::keep_if_disks_have_room(EntryContext& entry) {
+  if (disk_ == nullptr || !may_change_much(entry.command) || entry.is_known || entry.reports.refused_bytes > 0) return true;
+  PendingState& pending = state_.pending();
+  const bool is_tick = entry.command.kind == CommandKind::tick;
+  const std::size_t unstored_bytes = entry.command.payload.size() + answer_.encoded().size();  // only the log has them
+  const std::size_t needed_bytes = pending.rows().row_bytes() + unstored_bytes;
+  const std::size_t own_bytes = pending.entry_bytes() + unstored_bytes;
+
+  if (const sqlite::DiskRoom room = disk_->room(); needed_bytes > room.data) {
+    pending.reopen_entry();
+    const base::Result<std::uint64_t> usable = usable_bytes(room, state_.schema(), pending.rows(), is_tick);
+    if (!usable) return base::fail(usable.error());
+    if (needed_bytes > *usable) {
+      pending.roll_back_entry(before_);
+      pending.header().advance(entry.command.stamp.monotonic);
+      handlers_.roll_back();
+      entry.drop_results();
+      entry.answer = Answer::error(status_of(node::ErrorId::no_space));
+      if (is_tick) disk_->on_tick_refused(own_bytes);
+      return false;
+    }
+  }
+  disk_->on_admitted(own_bytes);
+  return true;
+}
+
+// A held copy keeps what its operator may want to look at.
+void Executor::erase_dropped_rows(EntryContext& entry) {
+  const StoredSchema* const stored = state_.binding_schema();
+  if (stored == nullptr) return;
+  const Command& command = entry.command;
+  if (!state_.logs_outcomes()) return erase_dropped(entry.rows, state_.tables(), *stored, command.name, command.number);
+  const std::optional<TableId> table = state_.tables().find(command.name);
+  entry.drops_table = table && state_.tables().size(*table) > 0 && stored->is_dropped(command.name) && !state_.header().is_held;
 }
 
 void Executor::renumber_skips(base::EntryId id, std::string& record) {
@@ -124,11 +172,12 @@ void Executor::finish(EntryContext& entry, base::EntryId id, std::string_view co
                           .based_on = before_.write_count,
                           .write_count = after.write_count - before_.write_count,
                           .wakes_all = entry.wakes_all,
+                          .drops_table = entry.drops_table,
                           .header = header,
                           .conditions = entry.conditions,
                           .answer = answer_.encoded()});
   for (const Draft::Change& change : changes) append_change(record, {change.row, change.is_put, change.is_cached});
-  pending.end_entry(id, entry.command.kind == CommandKind::set_version, std::move(entry.reports));
+  pending.end_entry(id, entry.command.kind == CommandKind::set_version || entry.drops_table, std::move(entry.reports));
 }
 
 base::Status Executor::execute(EntryContext& entry, std::string_view bytes) {
@@ -152,10 +201,7 @@ base::Status Executor::execute(EntryContext& entry, std::string_view bytes) {
 
     case CommandKind::set_version: return versions_.set_version(entry);
     case CommandKind::ignore_tasks: versions_.ignore_tasks(entry); break;
-    case CommandKind::erase_dropped:
-      if (const StoredSchema* const stored = state_.binding_schema())
-        erase_dropped(entry.rows, state_.tables(), *stored, command.name, command.number);
-      break;
+    case CommandKind::erase_dropped: erase_dropped_rows(entry); break;
 
     case CommandKind::skip:
     case CommandKind::retry:

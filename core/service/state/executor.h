@@ -33,6 +33,9 @@ class Executor {
            std::uint64_t build)
       : state_(state), handlers_(handlers), crashes_(crashes), calls_(calls), work_(work), versions_(versions), build_(build) {}
 
+  // Without a gate, the disks have enough space.
+  void set_disk_gate(DiskGate* gate) { disk_ = gate; }
+
   // Returns the reason why this build cannot evaluate the command.
   base::Status check(const Command& command) const;
   // The pause that the followers should allow while it is evaluated; 0 unless it runs a slow handler.
@@ -46,6 +49,9 @@ class Executor {
 
  private:
   base::Status execute(EntryContext& entry, std::string_view bytes);
+  void erase_dropped_rows(EntryContext& entry);
+  // Returns false if it has replaced the entry's outcome by a refusal.
+  base::Result<bool> keep_if_disks_have_room(EntryContext& entry);
   void finish(EntryContext& entry, base::EntryId id, std::string_view command, std::string& record);
 
   State& state_;
@@ -55,6 +61,7 @@ class Executor {
   Scheduler& work_;
   VersionKeeper& versions_;
   const std::uint64_t build_;
+  DiskGate* disk_ = nullptr;
   // These are of the current entry, and keep their memory for the next.
   Header before_;
   Answer answer_;

@@ -9,6 +9,10 @@
 //
 // The leader decides by its own room. It refuses a call when it evaluates that, and counts its pending rows. It marks a tick or a result
 // when it proposes that. Under the NOSPACE alarm, a call gets at most the reserve.
+//
+// That measures the data. The *disk* is different, because there a row that replaces another takes new space until the store has closed the
+// gap. So the leader also compares each outcome that a handler has made with what the disks can take (sqlite::DiskRoom), and replaces one
+// that does not fit by a refusal.
 #pragma once
 
 #include <cstddef>
@@ -30,10 +34,25 @@ constexpr bool allows(node::Room room, Growth growth) {
   return growth == Growth::none || room == node::Room::enough || (room == node::Room::reserve && growth == Growth::reserve);
 }
 
-// These two measure the open transaction, and fail only on a disk error.
+// The disks of the leader and of a quorum.
+class DiskGate {
+ public:
+  virtual sqlite::DiskRoom room() const = 0;
+  virtual void on_admitted(std::size_t bytes) = 0;
+  // The changes of a tick did not fit.
+  virtual void on_tick_refused(std::size_t bytes) = 0;
+
+ protected:
+  ~DiskGate() = default;
+};
+
+// These three measure the open transaction, and fail only on a disk error.
 // What it adds to the service's tables. The start of a task may use the reserve for a few other rows.
 base::Result<Growth> measure_growth(const Schema& schema, Draft& tables);
 // It adds an idempotency key, or a session's response that is much larger than what it frees.
 base::Result<bool> has_costly_response(const Schema& schema, Draft& tables);
+// The part of `room` that it may use. A tick that writes only a few small rows counts as cleanup, because a purge notes its
+// progress also while it finds nothing to erase.
+base::Result<std::uint64_t> usable_bytes(const sqlite::DiskRoom& room, const Schema& schema, Draft& tables, bool is_tick);
 
 }  // namespace service

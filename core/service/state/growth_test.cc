@@ -108,6 +108,17 @@ TEST_CASE("a task leaves the disk the space that erasing needs") {
   CHECK_EQ(cluster.write(0, "take first"), "1");
 }
 
+TEST_CASE("overwrites do not stop a store at its quota, because it frees their garbage") {
+  SmallCluster cluster(false);
+  cluster[0].options.tuning.store_batch_rows = 10;
+  cluster.start();
+  for (int round = 0; round < 4; ++round) {
+    for (int i = 0; i < 400; ++i) REQUIRE_EQ(cluster.write(0, "put " + std::to_string(i * 7 % 400) + " " + std::string(300, 'x')), "");
+    cluster.sim.run_for(6s);
+  }
+  CHECK_LT(cluster.status(0).dbsizeinuse(), 190'000);
+}
+
 TEST_CASE("only the member's log has an exception's text, and neither the first attempt nor a retry") {
   ScriptCluster cluster(1);
   cluster.set_custom([](Script& /*script*/, lockstep::Write& /*at*/) { return std::to_string(std::stoi("x")); });

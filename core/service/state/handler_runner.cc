@@ -198,6 +198,7 @@ base::Status HandlerRunner::run_method(EntryContext& entry, std::size_t method, 
   reads_.clear();
   const base::Result<Outcome> outcome = run(entry, which, std::cref(parse_and_run), handler.is_write, tracks_reads ? &reads_ : nullptr);
   if (!outcome) return base::fail(outcome.error());
+  if (handler.is_write) renew_if_large(requests_[method], request.size());
 
   const auto on_wait = [&](const lockstep::Wait& wait) {
     if (!wait.condition.empty()) {
@@ -229,6 +230,7 @@ base::Result<Answer> HandlerRunner::read(std::size_t method, std::string& reques
   drop_effects();
   const bool has_moved = state_.definition().methods[method].cursor && (answer.is(Answer::Kind::response) || answer.is(Answer::Kind::skip));
   if (has_moved) request = lockstep::detail::encode(*requests_[method], lockstep::detail::FieldOrder::unknown_last);
+  renew_if_large(requests_[method], request.size());
   return answer;
 }
 

@@ -27,6 +27,12 @@
 
 namespace service::inline lockstep_internal {
 
+// A message that is reused keeps all memory that it has ever needed, which can be fifty times the size of a request.
+inline void renew_if_large(std::unique_ptr<google::protobuf::Message>& message, std::size_t request_bytes) {
+  constexpr std::size_t kReusedBytesMax = 64U << 10U;
+  if (request_bytes > kReusedBytesMax) message.reset(message->New());
+}
+
 class HandlerRunner final : private RowLossListener {
  public:
   using Outcome = lockstep::detail::Outcome;

@@ -3,7 +3,7 @@
 //
 // The *barrier* holds a service's command back unless all of these are true:
 //   - Each unapplied entry of the log is one that this leader has evaluated in this term, and none of them changes the schema or the
-//     version. So the pending state is exactly the state on which the entry will be applied. A new leader, a configuration, an alarm and
+//     version, or drops a table. So the pending state is exactly the state on which the entry will be applied. A new leader, a configuration, an alarm and
 //     a feature level all close the barrier until they are applied, and so does a snapshot that is being installed.
 //   - This build has passed the checks of its start, and fits the stored schema.
 //   - The pending rows are within their limit.

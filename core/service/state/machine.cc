@@ -18,7 +18,7 @@ namespace service::inline lockstep_internal {
 
 Machine::Machine(const io::World& world, sqlite::BackendOptions options, const Schema& schema, node::Level understood,
                  std::string_view build, const Limits& limits, base::Duration election_timeout)
-    : node::Machine(world, std::move(options), bulk_of),
+    : node::Machine(world, for_table_rows(std::move(options)), bulk_of),
       state_(schema, stores_, limits),
       declared_hash_(state_.declared_schema().hash()),
       first_format_hash_(in_format(state_.declared_schema(), SchemaFormat::first).hash()),
@@ -76,6 +76,7 @@ std::unique_ptr<node::Store> Machine::make_store() {
 }
 
 void Machine::on_store_replaced() {
+  dropper_.reset();
   versions_.on_store_replaced();
   evaluator_.on_schema();
   build_check_.on_store_replaced();
@@ -144,12 +145,22 @@ base::Result<replica::Effect> Machine::apply(const replica::Command& command, st
                                 : is_service_command(command.bytes) ? evaluate_and_apply(command)
                                                                     : apply_for_node(command);
   if (!executed) return base::fail(executed.error());
+  return dropper_ ? go_on(response) : end_command(response);
+}
+
+base::Result<replica::Effect> Machine::go_on(std::string* response) {
+  if (!dropper_->advance(world_.loop.budget())) return replica::Effect{};
+  dropper_.reset();
+  return end_command(response);
+}
+
+base::Result<replica::Effect> Machine::end_command(std::string* response) {
   if (checks_invariants_) check_invariants(state_, store());
 
   const replica::Effect effect = finish_command(Answer::kind_of(answer_) != Answer::Kind::error);
   if (response != nullptr) response->assign(answer_);
   base::release(made_here_);
-  handlers_.on_applied(command.id.index);
+  handlers_.on_applied(applied());
   if (base::Status repeated = build_check_.on_applied(); !repeated) return base::fail(repeated.error());
   if (applier_.listener() != nullptr) applier_.listener()->on_applied();
   return effect;
@@ -222,7 +233,12 @@ base::Status Machine::apply_logged(const replica::Command& logged) {
   if (command->kind == CommandKind::set_version && Answer::kind_of(outcome->answer) != Answer::Kind::error) {
     if (base::Status fits = versions_.check(*command, false); !fits) return fits;
   }
-  return apply_outcome(logged.id, &*command, *outcome, true);
+  base::Status applied = apply_outcome(logged.id, &*command, *outcome, true);
+  if (applied && outcome->drops_table) {
+    answer_ = made_here_ = outcome->answer;  // the entry's bytes last only for this turn
+    dropper_.emplace(store(), schema(), command->name, applier_.change_observer());
+  }
+  return applied;
 }
 
 base::Status Machine::evaluate_and_apply(const replica::Command& logged) {

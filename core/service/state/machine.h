@@ -23,6 +23,7 @@
 #include "core/service/state/kept_indexes.h"
 #include "core/service/state/leader_evaluator.h"
 #include "core/service/state/outcome_applier.h"
+#include "core/service/state/table_dropper.h"
 
 namespace service::inline lockstep_internal {
 
@@ -48,6 +49,7 @@ class Machine final : public node::Machine, private replica::ApplyGate {
   const KeptIndexCheck& kept_indexes() const { return kept_indexes_; }
   HandlerRunner& handlers() { return handlers_; }
   Calls& calls() { return calls_; }
+  Executor& executor() { return executor_; }
   const Scheduler& work() const { return work_; }
   const VersionKeeper& versions() const { return versions_; }
 
@@ -94,6 +96,8 @@ class Machine final : public node::Machine, private replica::ApplyGate {
   replica::Evaluator* evaluator() override { return &evaluator_; }
   replica::ApplyGate* apply_gate() override { return this; }
   base::Result<replica::Effect> apply(const replica::Command& command, std::string* response) override;
+  bool is_within_entry() const override { return dropper_.has_value(); }
+  base::Result<replica::Effect> go_on(std::string* response) override;
   replica::Effect apply_empty(base::EntryId id) override;
 
  private:
@@ -105,6 +109,7 @@ class Machine final : public node::Machine, private replica::ApplyGate {
   base::Result<bool> admit(const Request& request) override;
   bool accepts_snapshot() override;
 
+  base::Result<replica::Effect> end_command(std::string* response);
   base::Status apply_for_node(const replica::Command& logged);
   void resume_if_told(std::string_view level_request);
   base::Status apply_logged(const replica::Command& logged);
@@ -129,6 +134,7 @@ class Machine final : public node::Machine, private replica::ApplyGate {
   LeaderEvaluator evaluator_{world_, *this, executor_};
   KeptIndexCheck kept_indexes_{world_.loop.budget(), state_, applier_, handlers_, crashes_};
 
+  std::optional<TableDropper> dropper_;  // while its entry is being applied
   base::Term led_term_;
   bool has_applied_command_ = false;  // in this process
   bool checks_invariants_ = false;

@@ -21,9 +21,13 @@ base::Status OutcomeApplier::apply(Store& store, const LoggedOutcome& outcome, b
 
   // An entry that this member has just evaluated has paid for its rows.
   if (is_from_leader) budget_.pay(io::Work::kilobyte, outcome.changes.size() / 1024);
+  std::size_t change_count = 0;
   for (std::string_view changes = outcome.changes; !changes.empty();) {
-    if (base::Status applied = apply_some(store, changes, is_from_leader); !applied) return applied;
+    const base::Result<std::size_t> count = apply_some(store, changes, is_from_leader);
+    if (!count) return base::fail(count.error());
+    change_count += *count;
   }
+  if (is_from_leader && change_count > kChangesWithoutTombstoneMax) store.tables().allow_tombstone();
 
   // A release without schemas has raised the version.
   if (store.stored_schema() != nullptr && store.stored_schema()->version != header.version) store.use_schema(std::nullopt);
@@ -31,14 +35,15 @@ base::Status OutcomeApplier::apply(Store& store, const LoggedOutcome& outcome, b
   return {};
 }
 
-// Removes the first few of `changes`, and applies them. Most of a put's time is the wait for its cached row, and here those waits overlap.
-base::Status OutcomeApplier::apply_some(Store& store, std::string_view& changes, bool is_from_leader) {
+// Removes the first few of `changes`, applies them, and returns their count. Most of a put's time is the wait for its cached row, and here
+// those waits overlap.
+base::Result<std::size_t> OutcomeApplier::apply_some(Store& store, std::string_view& changes, bool is_from_leader) {
   Tables& tables = store.tables();
   std::size_t count = 0;
   for (; count < changes_.size() && !changes.empty(); ++count) {
     const std::optional<LoggedChange> logged = take_change(changes);
     const std::optional<RowParts> parts = logged ? decode_row(logged->row) : std::nullopt;
-    if (!parts) return schema_.foreign_command();
+    if (!parts) return base::fail(schema_.foreign_command().error());
     changes_[count] = {*logged, *parts};
     keys_[count] = {tables.find_or_add(parts->table), parts->key};
   }
@@ -47,9 +52,10 @@ base::Status OutcomeApplier::apply_some(Store& store, std::string_view& changes,
     if (count > 1) tables.cache().prefetch(std::span(keys_).first(count));
   }
   for (std::size_t i = 0; i < count; ++i) {
-    if (base::Status applied = apply_change(store, keys_[i].table, changes_[i], is_from_leader); !applied) return applied;
+    if (base::Status applied = apply_change(store, keys_[i].table, changes_[i], is_from_leader); !applied)
+      return base::fail(applied.error());
   }
-  return {};
+  return count;
 }
 
 base::Status OutcomeApplier::apply_change(Store& store, TableId table, const Change& change, bool is_from_leader) {

@@ -46,6 +46,7 @@ class OutcomeApplier {
   void set_listener(MachineListener* listener) { listener_ = listener; }
   MachineListener* listener() const { return listener_; }
   void set_change_observer(ChangeObserver on_change) { on_change_ = std::move(on_change); }
+  const ChangeObserver& change_observer() const { return on_change_; }
   void set_key_observer(std::function<void(TableId, std::string_view key)> on_key) { on_key_ = std::move(on_key); }
   void check_changed_keys() { checks_keys_ = true; }
 
@@ -55,7 +56,7 @@ class OutcomeApplier {
     RowParts parts;
   };
 
-  base::Status apply_some(Store& store, std::string_view& changes, bool is_from_leader);
+  base::Result<std::size_t> apply_some(Store& store, std::string_view& changes, bool is_from_leader);
   base::Status apply_change(Store& store, TableId table, const Change& change, bool is_from_leader);
   base::Status follow_change(Store& store, TableId table, const RowParts& parts, bool is_put);
   void notify(const LoggedOutcome& outcome);

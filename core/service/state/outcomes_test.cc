@@ -172,6 +172,19 @@ TEST_CASE("a write or a timer whose entry would be too large fails alone") {
   for (const char* const key : {"large", "b", "c"}) CHECK(cluster.read(0, key).ends_with("x!"));
 }
 
+TEST_CASE("a handler that never stops writing fails when its changes have used their memory") {
+  ScriptCluster cluster(1);
+  cluster[0].options.config.memory_limit_bytes = 0;
+  cluster[0].options.limits.entry_memory_bytes_max = 100'000;
+  cluster.set_custom([](Script& script, lockstep::Write& /*at*/) -> std::string {
+    for (std::int64_t i = 0;; ++i) script.pairs.insert({"", i});
+  });
+  cluster.start();
+  CHECK_EQ(cluster.write(0, "put a 1 custom"), rpc::to_text(changes_lack_memory(100'000)));
+  CHECK_EQ(cluster.write(0, "put b 2"), "");
+  CHECK_EQ(cluster.read(0), "b=2 ");
+}
+
 TEST_CASE("on five members, a slow handler costs each member at most one election") {
   ScriptCluster cluster(5);
   set_custom_by_member(cluster, [&cluster](std::size_t member, Script& /*script*/, lockstep::Write& at) {

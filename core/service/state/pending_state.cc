@@ -41,6 +41,13 @@ void PendingState::commit(bool tracks_erased_keys) {
   rows_.commit();
 }
 
+void PendingState::roll_back_entry(const Header& before) {
+  reopen_entry();
+  rows_.roll_back();
+  header_ = before;
+  schema_.reset();
+}
+
 void PendingState::end_entry(base::EntryId id, bool is_last, EntryReports reports) {
   ASSERT(rows_.open_changes().empty());
   ASSERT(is_empty() || is_followed_by(id));

@@ -3,7 +3,7 @@
 // Invariants:
 //   - Its entries are consecutive and of one term, and the first is the next one to apply. So it is the applied state with exactly the
 //     effects of these entries.
-//   - Only the last of them can change the schema or the version.
+//   - Only the last of them can change the schema or the version, or drop a table.
 //
 // It belongs to one store, so a snapshot drops it. A crash loses it, with the log lines and metric samples of its entries.
 #pragma once
@@ -61,6 +61,10 @@ class PendingState {
   // The changes of the open entry, and the size of their rows.
   auto entry_changes() const { return rows_.changes() | std::views::drop(earlier_count_); }
   std::size_t entry_bytes() const { return rows_.row_bytes() - earlier_bytes_; }
+  // Makes all changes of the open entry its open transaction.
+  void reopen_entry() { rows_.reopen(rows_.changes().size() - earlier_count_); }
+  // Drops them, and the entry's schema. `before` is the header that it began with.
+  void roll_back_entry(const Header& before);
   // With `is_last`, no other entry may follow until this one is applied.
   void end_entry(base::EntryId id, bool is_last, EntryReports reports);
 

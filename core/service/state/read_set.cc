@@ -16,21 +16,27 @@ namespace {
 constexpr std::size_t kTableIdBytes = 2;
 constexpr TableId kConditionTable = 0xfffe;
 
+// Returns the first key that is above all keys with the first `size` bytes of this one.
+std::string after_prefix(std::string_view key, std::size_t size) {
+  std::string after(key.substr(0, size));
+  after.resize(after.find_last_not_of('\xff') + 1);  // no table has an ID of only such bytes
+  ++after.back();
+  return after;
+}
+
 }  // namespace
 
-void set_wake_key(std::string& out, TableId table, std::string_view key, const Limits& limits) {
+void set_wake_key(std::string& out, TableId table, std::string_view key) {
   ASSERT(table <= kConditionTable + 1);
   out = {static_cast<char>(table >> 8U), static_cast<char>(table)};
-  out.append(key.substr(0, limits.wake_key_bytes_max));
+  out.append(key);
 }
 
-void set_condition_key(std::string& out, std::string_view condition, const Limits& limits) {
-  set_wake_key(out, kConditionTable, condition, limits);
-}
+void set_condition_key(std::string& out, std::string_view condition) { set_wake_key(out, kConditionTable, condition); }
 
 void ReadSet::add_row(TableId table, std::string_view key) {
   Range row;
-  set_wake_key(row.first, table, key, limits_);
+  set_wake_key(row.first, table, key);
   row.end = row.first + '\0';
   add(std::move(row));
 }
@@ -40,10 +46,13 @@ void ReadSet::add_condition(std::string_view condition) { add_row(kConditionTabl
 void ReadSet::add_range(TableId table, std::string_view first, const std::optional<std::string>& end) {
   if (end && *end <= first) return;
   Range range;
-  set_wake_key(range.first, table, first, limits_);
-  set_wake_key(range.end, end ? table : table + 1, end.value_or(""), limits_);
-  if (end && end->size() > limits_.wake_key_bytes_max) range.end.push_back('\0');  // keys before `end` have its wake key
+  set_wake_key(range.first, table, first);
+  set_wake_key(range.end, end ? table : table + 1, end ? std::string_view(*end) : "");
   add(std::move(range));
+}
+
+std::uint64_t ReadSet::weight_of(const Range& range) const {
+  return 1 + (range.first.size() + range.end.size()) / (2 * (kTableIdBytes + limits_.wake_key_bytes_max + 1));
 }
 
 void ReadSet::add(Range range) {
@@ -54,28 +63,53 @@ void ReadSet::add(Range range) {
     if (range.end > last.end) last.end = std::move(range.end);
     return;
   }
+  weight_ += weight_of(range);
   ranges_.push_back(std::move(range));
-  if (ranges_.size() > 4 * limits_.read_ranges_max) merge();
+  if (weight_ > 4 * limits_.read_ranges_max) merge();
 }
 
-// Joins the ranges that touch each other. If too many remain, it joins all those of each table.
-void ReadSet::merge() {
-  std::sort(ranges_.begin(), ranges_.end(), [](const Range& a, const Range& b) { return a.first < b.first; });
-  for (const bool joins_tables : {false, true}) {
-    std::vector<Range> merged;
-    for (Range& range : ranges_) {
-      Range* const last = merged.empty() ? nullptr : &merged.back();
-      const bool is_same_table = last != nullptr && last->first.compare(0, kTableIdBytes, range.first, 0, kTableIdBytes) == 0;
-      if (!is_same_table || (!joins_tables && range.first > last->end)) merged.push_back(std::move(range));
-      else if (range.end > last->end) last->end = std::move(range.end);
-    }
-    ranges_ = std::move(merged);
-    if (ranges_.size() <= limits_.read_ranges_max) return;
+// Joins the ranges that touch each other, or all those of each table. Requires: they are sorted.
+void ReadSet::join(bool joins_tables) {
+  std::vector<Range> joined;
+  for (Range& range : ranges_) {
+    Range* const last = joined.empty() ? nullptr : &joined.back();
+    const bool is_same_table = last != nullptr && last->first.compare(0, kTableIdBytes, range.first, 0, kTableIdBytes) == 0;
+    if (!is_same_table || (!joins_tables && range.first > last->end)) joined.push_back(std::move(range));
+    else if (range.end > last->end) last->end = std::move(range.end);
   }
+  ranges_ = std::move(joined);
+}
+
+void ReadSet::merge() {
+  if (ranges_.size() > 1) {
+    std::ranges::sort(ranges_, {}, &Range::first);
+    join(false);
+  }
+  weight_ = 0;
+  for (const Range& range : ranges_) weight_ += weight_of(range);
+  if (weight_ > limits_.read_ranges_max) make_coarse();
+}
+
+void ReadSet::make_coarse() {
+  const std::size_t size_max = kTableIdBytes + limits_.wake_key_bytes_max;
+  join(true);
+  for (Range& range : ranges_) {
+    if (range.first.size() > size_max) range.first = range.first.substr(0, size_max);
+    if (range.end.size() > size_max + 1) range.end = after_prefix(range.end, size_max);
+  }
+  weight_ = ranges_.size();
+}
+
+std::string ReadSet::coarsen(std::string_view encoded, const Limits& limits) {
+  ReadSet set(limits);
+  for (const auto& [first, end] : decode(encoded))
+    set.ranges_.push_back({std::string(first), end.empty() ? std::string(first) + '\0' : std::string(end)});
+  set.make_coarse();
+  return set.encode();
 }
 
 std::string ReadSet::encode() {
-  if (ranges_.size() > 1) merge();
+  merge();
   std::string encoded;
   for (const Range& range : ranges_) {
     const bool is_single = range.end.size() == range.first.size() + 1 && range.end.back() == '\0' && range.end.starts_with(range.first);

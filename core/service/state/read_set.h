@@ -1,9 +1,10 @@
 // core/service/state/read_set.h: the rows and ranges that one run of a handler has read. A change in one of them wakes its call.
 //
-// All tables and conditions share one space of *wake keys*. A set may cover more than was read, which costs only a needless run. That
-// limits its size to 64 ranges of short keys.
+// All tables and conditions share one space of *wake keys*. A set is exact unless it is very large. A *coarse* one has a single range of
+// short keys for each table, and so covers more than was read. That costs only needless runs.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -18,15 +19,18 @@ namespace service::inline lockstep_internal {
 using lockstep::detail::TableId;
 
 // Replace the contents of `out`.
-void set_wake_key(std::string& out, TableId table, std::string_view key, const Limits& limits);
-void set_condition_key(std::string& out, std::string_view condition, const Limits& limits);
+void set_wake_key(std::string& out, TableId table, std::string_view key);
+void set_condition_key(std::string& out, std::string_view condition);
 
 class ReadSet {
  public:
   // `limits` outlives it.
   explicit ReadSet(const Limits& limits) : limits_(limits) {}
 
-  void clear() { ranges_.clear(); }
+  void clear() {
+    ranges_.clear();
+    weight_ = 0;
+  }
   void add_row(TableId table, std::string_view key);
   // Records that the handler has read the keys in [first, end). Without `end`, the range has no upper limit.
   void add_range(TableId table, std::string_view first, const std::optional<std::string>& end);
@@ -36,6 +40,8 @@ class ReadSet {
   std::string encode();
   // The ranges of an encoded set, in the form of node::RangeIndex. They point into `encoded`.
   static std::vector<node::RangeBounds> decode(std::string_view encoded);
+  // Returns the encoding of a coarse set that covers this one.
+  static std::string coarsen(std::string_view encoded, const Limits& limits);
 
  private:
   struct Range {
@@ -44,10 +50,14 @@ class ReadSet {
   };
 
   void add(Range range);
+  std::uint64_t weight_of(const Range& range) const;
+  void join(bool joins_tables);
   void merge();
+  void make_coarse();
 
   const Limits& limits_;
   std::vector<Range> ranges_;
+  std::uint64_t weight_ = 0;  // about that of all ranges
 };
 
 }  // namespace service

@@ -1,5 +1,5 @@
-// Property: a read set covers every key that was read, and stays small. A short one covers no other key.
-// Method: few short keys, and some around the length at which keys are cut; each key is tested against each read directly.
+// Property: a read set covers every key that was read, and stays small. Unless it is coarse, it covers no other key.
+// Method: few short keys, and some around the length at which a coarse set cuts keys; each key is tested against each read directly.
 #include "core/service/state/read_set.h"
 
 #include <doctest/doctest.h>
@@ -24,7 +24,7 @@ constexpr Limits kUsualLimits;
 
 bool covers(std::string_view encoded, TableId table, const std::string& key) {
   std::string wake_key;
-  set_wake_key(wake_key, table, key, kUsualLimits);
+  set_wake_key(wake_key, table, key);
   const std::vector<node::RangeBounds> ranges = ReadSet::decode(encoded);
   return std::any_of(ranges.begin(), ranges.end(), [&](const node::RangeBounds& range) {
     return range.second.empty() ? range.first == wake_key : range.first <= wake_key && wake_key < range.second;
@@ -39,7 +39,7 @@ TEST_CASE("a read set covers the keys that were read") {
     CAPTURE(seed);
     std::uint64_t draws = 0;
     const auto draw = [&](std::size_t limit) { return base::mix64(seed, ++draws) % limit; };
-    const std::size_t key_count = seed % 2 == 0 ? keys.size() : 7;  // the latter are all short
+    const std::size_t key_count = keys.size();
     ReadSet set(kUsualLimits);
     std::vector<Read> reads(draw(6));
     for (Read& read : reads) {
@@ -50,11 +50,13 @@ TEST_CASE("a read set covers the keys that were read") {
       is_row ? set.add_row(read.table, read.first) : set.add_range(read.table, read.first, read.end);
     }
     const std::string encoded = set.encode();
+    const std::string coarse = ReadSet::coarsen(encoded, kUsualLimits);
     for (std::size_t i = 0; i < 3 * key_count; ++i) {
       const std::string& key = keys[i / 3];
       const auto has_key = [&](const Read& read) { return read.table == i % 3 && read.first <= key && (!read.end || key < *read.end); };
       const bool was_read = std::any_of(reads.begin(), reads.end(), has_key);
-      if (was_read || key_count < keys.size()) REQUIRE_EQ(covers(encoded, i % 3, key), was_read);
+      REQUIRE_EQ(covers(encoded, i % 3, key), was_read);
+      if (was_read) REQUIRE(covers(coarse, i % 3, key));
     }
   }
 }
@@ -63,8 +65,8 @@ TEST_CASE("a read set of many rows has few ranges") {
   ReadSet set(kUsualLimits);
   for (int i = 0; i < 5000; ++i) set.add_row(static_cast<TableId>(i % 2), std::to_string(i) + std::string(1000, '.'));
   const std::string encoded = set.encode();
-  CHECK_LE(ReadSet::decode(encoded).size(), 64);
-  CHECK_LE(encoded.size(), 20'000);
+  CHECK_LE(ReadSet::decode(encoded).size(), kUsualLimits.read_ranges_max);
+  CHECK_LE(encoded.size(), kUsualLimits.read_ranges_max * (2 * kUsualLimits.wake_key_bytes_max + 16));
   for (int i = 0; i < 5000; i += 37) CHECK(covers(encoded, static_cast<TableId>(i % 2), std::to_string(i) + std::string(1000, '.')));
   CHECK_FALSE(covers(encoded, 2, "1"));
 }

@@ -122,6 +122,12 @@ CachedRow& RowCache::next_to_evict() {
   return queue_.front();
 }
 
+CachedRow& RowCache::next_in_circle() {
+  CachedRow& row = queue_.pop_front();
+  queue_.push_back(row);
+  return row;
+}
+
 void RowCache::erase(CachedRow& row) {
   --row_counts_[row.table_];
   --row_count_;

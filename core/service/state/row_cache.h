@@ -70,7 +70,10 @@ class RowCache {
   // Requires: it is not empty.
   CachedRow& next_to_evict();
   void erase(CachedRow& row);
+  // Returns the first row of the queue, which becomes its last. Requires: it is not empty.
+  CachedRow& next_in_circle();
 
+  bool has_rows(TableId table) const { return table < row_counts_.size() && row_counts_[table] > 0; }
   std::uint64_t row_count() const { return row_count_; }
   // An estimate, with the hash tables and the allocator's rounding.
   std::uint64_t memory_bytes() const { return bytes_; }
@@ -112,7 +115,6 @@ class RowCache {
   using Slots = absl::flat_hash_set<Slot, Hash, Equal>;
 
   static std::size_t shard_of(std::size_t hash);
-  bool has_rows(TableId table) const { return table < row_counts_.size() && row_counts_[table] > 0; }
   OwnedRow make_row(TableId table, std::string_view key, std::string_view value);
 
   std::array<Slots, 256> shards_;          // one hash table of millions of rows would need too long a turn to grow

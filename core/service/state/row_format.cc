@@ -43,4 +43,10 @@ bool is_table_row(const sqlite::RowView& row) { return row.id != 0 && row.main =
 
 std::string_view bulk_of(std::string_view row) { return decode_row(row).value_or(RowParts()).value; }
 
+sqlite::BackendOptions for_table_rows(sqlite::BackendOptions options) {
+  options.bulk_of = bulk_of;
+  options.appends_rows = true;
+  return options;
+}
+
 }  // namespace service

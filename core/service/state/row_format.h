@@ -27,5 +27,7 @@ std::optional<RowParts> decode_row(std::string_view row);
 bool is_table_row(const sqlite::RowView& row);
 // The value in such a row, for sqlite::BackendOptions.
 std::string_view bulk_of(std::string_view row);
+// Returns the options for a store with such rows.
+sqlite::BackendOptions for_table_rows(sqlite::BackendOptions options);
 
 }  // namespace service

@@ -108,9 +108,11 @@ base::Status Scheduler::fire(EntryContext& entry, Deadline timer) {
     timer.reason = is_disabled ? kParkedWhileDisabled : kParkedAfterError;
   } else if (holds_timers() && timer.owner != WorkOwner::fill) {
     timer.reason = kParkedWhileHeld;
+  } else if (entry.command.name == kTickThatParks) {
+    timer.reason = kParkedWhileFull;
   } else {
     // Its own row has made that much space.
-    const bool is_full = entry.command.name == kTickWithoutGrowth;
+    const bool is_full = !entry.command.may_grow();
     base::Result<std::string> reason = attempt(entry, work, is_full ? std::optional(timer.key.size() + sizeof timer.at) : std::nullopt);
     if (!reason) return base::fail(reason.error());
     timer.reason = std::move(*reason);
@@ -132,7 +134,7 @@ base::Status Scheduler::tick(EntryContext& entry) {
   const bool may_cut = entry.place == RunPlace::before_log;
   const base::Instant began = may_cut ? world_.clock.moment() : base::Instant();
   for (entry.step = 0; entry.step < entry.command.number; ++entry.step) {
-    const std::optional<Deadline> due = next(entry.command.name != kTickWithoutGrowth, nullptr, &entry);
+    const std::optional<Deadline> due = next(entry.command.may_grow(), nullptr, &entry);
     if (!due || due->at > now) break;
     entry.is_cut_short = may_cut && entry.step > 0 && (must_end_tick(*due) || world_.clock.moment() - began >= io::kTurnMax);
     if (entry.is_cut_short) break;

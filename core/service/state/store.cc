@@ -14,7 +14,9 @@ Store::Store(const io::World& world, const sqlite::BackendOptions& options, io::
       schema_(schema),
       declared_(declared),
       tables_(backend(), schema.table_names(), options, limits.small_row_bytes_max),
-      key_index_(schema.definition().keys) {}
+      key_index_(schema.definition().keys) {
+  tables_.delete_at_once(schema.keys());  // on_row() indexes each of its rows
+}
 
 std::shared_ptr<void> Store::retire() {
   using Retired = std::tuple<Tables, KeyIndex, std::shared_ptr<void>>;

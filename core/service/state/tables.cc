@@ -1,11 +1,14 @@
 #include "core/service/state/tables.h"
 
 #include <algorithm>
+#include <ranges>
 #include <span>
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/release.h"
 #include "core/base/varint.h"
+#include "io/work_list.h"
 
 namespace service::inline lockstep_internal {
 
@@ -38,6 +41,10 @@ TableId Tables::find_or_add(std::string_view name) {
 bool Tables::load(const sqlite::RowView& row) {
   const std::optional<RowParts> parts = decode_row(row.value);
   if (!is_table_row(row)) return false;
+  if (parts->table.starts_with('$') && loaded_tombstones_.add(row.id, *parts)) {
+    dead_.add(row.id);
+    return true;
+  }
   const TableId table = find_or_add(parts->table);
   RowIds one;
   one.add_older(row.id);
@@ -52,16 +59,21 @@ bool Tables::load(const sqlite::RowView& row) {
 bool Tables::finish_loading() {
   bool is_valid = true;
   loaded_.drain([&](std::string_view key, std::span<const std::string_view> oldest_first) {
-    is_valid = is_valid && oldest_first.size() <= kRowsPerKeyMax;
-    if (!is_valid) return;
     const TableId table = *base::take_varint(key);
     RowIds rows;
-    for (auto one = oldest_first.rbegin(); one != oldest_first.rend(); ++one) rows.add_older(RowIds::decode(*one).newest());
+    for (const std::string_view one : oldest_first | std::views::reverse) {
+      const std::uint64_t id = RowIds::decode(one).newest();
+      if (loaded_tombstones_.covers(id, {tables_[table].name, key, {}})) dead_.add(id);
+      else if (rows.all().size() < kRowsPerKeyMax) rows.add_older(id);
+      else is_valid = false;
+    }
+    if (rows.is_empty()) return;
     for (const std::uint64_t superseded : rows.all().subspan(1)) tables_[table].garbage.insert(superseded);
     RowIds::Bytes bytes;
     tables_[table].keys.update(key, [&](std::optional<std::string_view> /*none*/) { return rows.encode(bytes); });
     ++row_count_;
   });
+  loaded_tombstones_ = {};
   return is_valid;
 }
 
@@ -105,11 +117,16 @@ base::Result<std::optional<std::string_view>> Tables::get(TableId table, std::st
 
 void Tables::evict_excess(ReadKind kind) {
   const std::uint64_t bytes_max = cache_limit_.after(kind, cache_->memory_bytes());
-  while (cache_->memory_bytes() > bytes_max || cache_->row_count() > options_.recent_rows) {
-    CachedRow& row = cache_->next_to_evict();
-    if (row.is_ahead_of_index) set_newest_row(row.table(), row.key(), row.id);
-    cache_->erase(row);
-  }
+  while (cache_->memory_bytes() > bytes_max || cache_->row_count() > options_.recent_rows) evict(cache_->next_to_evict());
+}
+
+void Tables::evict(CachedRow& row) {
+  if (row.is_ahead_of_index) set_newest_row(row.table(), row.key(), row.id);
+  cache_->erase(row);
+}
+
+void Tables::reserve_if_large(TableId table, std::string_view key) {
+  if (const std::optional<std::size_t> size = size_if_large(table, key)) backend_.reserve_for_read(*size);
 }
 
 void Tables::set_newest_row(TableId table, std::string_view key, std::uint64_t id) {
@@ -197,8 +214,8 @@ bool Tables::put(TableId table, const RowParts& parts, std::string_view row, boo
   return existed;
 }
 
-bool Tables::erase(TableId table, std::string_view key) {
-  ++next_row_;
+// Takes the key out of the index and the cache, and makes its rows obsolete.
+bool Tables::remove(TableId table, std::string_view key) {
   const std::optional<std::string_view> encoded = tables_[table].keys.find(key);
   if (!encoded) return false;
   CachedRow* const cached = cache_->peek(table, key);
@@ -206,6 +223,17 @@ bool Tables::erase(TableId table, std::string_view key) {
   if (cached != nullptr) cache_->erase(*cached);
   tables_[table].keys.erase(key);
   --row_count_;
+  return true;
+}
+
+bool Tables::erase(TableId table, std::string_view key) {
+  ++next_row_;
+  const std::size_t earlier_count = obsolete_.size();
+  if (!remove(table, key)) return false;
+  if (tables_[table].deletes_at_once) {
+    obsolete_at_once_.append_range(std::span(obsolete_).subspan(earlier_count));
+    obsolete_.resize(earlier_count);
+  }
   sweep(tables_[table]);
   return true;
 }
@@ -218,12 +246,75 @@ void Tables::sweep(Table& table) {
   }
 }
 
+void Tables::discard(std::uint64_t row) {
+  backend_.discard(sqlite::Bucket::key, row);
+  if (!large_rows_.empty()) large_rows_.erase(row);
+}
+
 void Tables::delete_obsolete_rows() {
-  for (const std::uint64_t row : obsolete_) {
-    backend_.discard(sqlite::Bucket::key, row);
-    if (!large_rows_.empty()) large_rows_.erase(row);
-  }
+  constexpr std::size_t kKeptCapacityMax = 1U << 16U;
+  const std::optional<std::uint64_t> tombstone = std::exchange(tombstone_row_, std::nullopt);
+  if (tombstone && obsolete_.size() > backend_.discards_max()) kill_obsolete_rows(*tombstone);
+  for (const std::uint64_t row : obsolete_) discard(row);
+  for (const std::uint64_t row : obsolete_at_once_) discard(row);
+  if (obsolete_.capacity() > kKeptCapacityMax) base::release(obsolete_);
   obsolete_.clear();
+  obsolete_at_once_.clear();
+}
+
+// --- dead rows ----------------------------------------------------------------------------------------
+
+// It leaves the rows that the store will never see.
+void Tables::kill_obsolete_rows(std::uint64_t tombstone) {
+  std::ranges::sort(obsolete_);
+  const auto end = std::ranges::partition_point(obsolete_, [this](std::uint64_t id) { return !backend_.is_in_open_batch(id); });
+  const std::span<const std::uint64_t> stored(obsolete_.begin(), end);
+  if (stored.size() <= backend_.discards_max()) return;
+  backend_.append_local(tombstone, rows_tombstone(stored));
+  for (const std::uint64_t id : stored) dead_.add(id);
+  dead_.add(tombstone);
+  obsolete_.erase(obsolete_.begin(), end);
+}
+
+bool Tables::evict_some_of(TableId table) {
+  if (!cache_->has_rows(table)) return false;
+  CachedRow& row = cache_->next_in_circle();
+  if (row.table() == table) evict(row);
+  return true;
+}
+
+void Tables::kill(TableId table, std::string_view key) {
+  ASSERT(obsolete_.empty());
+  remove(table, key);
+  for (const std::uint64_t id : obsolete_) dead_.add(id);
+  obsolete_.clear();
+}
+
+void Tables::drop(TableId table, bool with_deadlines) {
+  ASSERT(!cache_->has_rows(table));
+  Table& dropped = tables_[table];
+  row_count_ -= dropped.keys.size();
+  dead_.add_table(std::exchange(dropped.keys, {}), std::exchange(dropped.garbage, {}));
+  backend_.append_local(next_row_, table_tombstone(dropped.name, with_deadlines));
+  dead_.add(next_row_++);
+}
+
+bool Tables::free_dead_row() {
+  if (dead_.is_empty()) return false;
+  if (const std::optional<std::uint64_t> row = dead_.take(backend_.budget())) {
+    backend_.budget().pay(io::Work::row_copied);
+    discard(*row);
+  }
+  return true;
+}
+
+bool Tables::free_garbage_row() {
+  const auto table = std::ranges::find_if(tables_, [](const Table& one) { return one.garbage.size() > 0; });
+  if (table == tables_.end()) return false;
+  backend_.budget().pay(io::Work::row_copied);
+  table->swept_to = table->garbage.take_next(table->swept_to);
+  discard(table->swept_to);
+  return true;
 }
 
 std::uint64_t Tables::key_memory_bytes() const {

@@ -49,6 +49,7 @@ Transaction::~Transaction() {
 base::Result<Outcome> Transaction::run(const std::function<Outcome()>& handler, lockstep::Write& its_at, bool may_write, ReadSet* reads) {
   at = &its_at;
   started_tasks_.clear();
+  is_too_large = false;
   may_write_ = may_write;
   reads_ = reads;
   tracks_scans = reads != nullptr;
@@ -78,8 +79,19 @@ bool Transaction::contains(TableId table, std::string_view key) {
   return tables_.contains(table, key);
 }
 
-std::optional<std::string_view> Transaction::get(TableId table, std::string_view key) noexcept {
-  if (reads_ != nullptr) reads_->add_row(table, key);
+// A handler reads how far a migration has come only to convert a row, whose value is the same before and after. Each step changes that
+// progress, so it would wake all waiting calls.
+bool Transaction::is_progress_row(TableId table, std::string_view key) const {
+  return key == lockstep::detail::kFillProgressRow && table < schema_.own_table_count() && schema_.definition().tables[table].is_internal;
+}
+
+std::optional<std::string_view> Transaction::get(TableId table, std::string_view key) {
+  if (reads_ != nullptr && !is_progress_row(table, key)) reads_->add_row(table, key);
+  tables_.reserve_for(table, key);
+  return read(table, key);
+}
+
+std::optional<std::string_view> Transaction::read(TableId table, std::string_view key) noexcept {
   budget_.pay(io::Work::operation);
   if (observer_ != nullptr && table < schema_.own_table_count()) observer_->on_read(table, key);
   if (watch_ != nullptr) watch_->set_reading(true);
@@ -104,6 +116,8 @@ void Transaction::put(TableId table, std::string_view key, std::string_view valu
   if (!may_write_) refuse(lockstep::Code::internal, table, "was changed by a read handler");
   if (table < schema_.own_table_count() && key.size() + value.size() > kRowBytesMax) {
     refuse(lockstep::Code::resource_exhausted, table, "cannot hold a row of more than 64 MiB");
+    is_too_large = schema_.definition().reads_may_throw;
+    if (is_too_large) return;
   }
   if (row_check_ != nullptr && (has_raw_values_ || !row_check_->accepts_serialized(table, value.size()))) {
     const std::string fault = row_check_->fault_in(table, value);
@@ -120,17 +134,29 @@ void Transaction::put(TableId table, std::string_view key, std::string_view valu
   refuse(lockstep::Code::failed_precondition, table, "is new, and the cluster's schema lacks it; finish the upgrade before using it");
 }
 
-void Transaction::prepare_outcome(std::size_t used_bytes, std::size_t bytes_max) {
-  entry_limit_ = {bytes_max, logged_bytes(tables_) + bytes_max - std::min(used_bytes, bytes_max)};
+void Transaction::prepare_outcome(std::size_t used_bytes, const Limits& limits) {
+  const std::size_t bytes_max = limits.entry_bytes_max;
+  entry_limit_ = {bytes_max, logged_bytes(tables_) + bytes_max - std::min(used_bytes, bytes_max), limits.entry_memory_bytes_max,
+                  tables_.memory_bytes()};
 }
 
 bool Transaction::exceeds_entry(std::size_t further_bytes) const {
   return entry_limit_ && logged_bytes(tables_) + further_bytes > entry_limit_->draft_bytes_max;
 }
 
+// A handler that may not be left by an exception can go on to twice the limits.
 void Transaction::check_outcome_size() {
-  if (at != nullptr && entry_limit_ && !interruption && exceeds_entry())
-    interrupt(lockstep::Error{lockstep::Code::resource_exhausted, outcome_too_large(entry_limit_->bytes_max).message});
+  if (at == nullptr || !entry_limit_) return;
+  const EntryLimit& limit = *entry_limit_;
+  const std::size_t memory_bytes = tables_.memory_bytes() - limit.earlier_memory_bytes;
+  if (!exceeds_entry() && memory_bytes <= limit.memory_bytes_max) return;
+
+  if (!interruption) {
+    const rpc::Status why = exceeds_entry() ? outcome_too_large(limit.bytes_max) : changes_lack_memory(limit.memory_bytes_max);
+    interrupt(lockstep::Error{lockstep::Code::resource_exhausted, why.message});
+  }
+  is_too_large = schema_.definition().reads_may_throw || logged_bytes(tables_) > limit.draft_bytes_max + limit.bytes_max ||
+                 memory_bytes > 2 * limit.memory_bytes_max;
 }
 
 bool Transaction::erase(TableId table, std::string_view key) noexcept {

@@ -43,9 +43,9 @@ class Transaction final : public lockstep::detail::Rows {
   // From now on, a put may have any bytes instead of a message that this process has serialized.
   void expect_raw_values() { has_raw_values_ = true; }
   void use_row_check(const RowCheck* row_check) { row_check_ = row_check; }
-  // From now on, the changes are for an outcome, in an entry that has `used_bytes` of its `bytes_max` already. A handler then fails if
-  // they do not fit, or if the stored schema lacks their table.
-  void prepare_outcome(std::size_t used_bytes, std::size_t bytes_max);
+  // From now on, the changes are for an outcome, in an entry that has `used_bytes` already. A handler then fails if they exceed the
+  // limits, or if the stored schema lacks their table.
+  void prepare_outcome(std::size_t used_bytes, const Limits& limits);
   // Whether that entry would be too large with so many further bytes.
   bool exceeds_entry(std::size_t further_bytes = 0) const;
   // A handler has failed because the stored schema lacks its table.
@@ -57,7 +57,7 @@ class Transaction final : public lockstep::detail::Rows {
   // The `noexcept` functions could leave the index or a cache half changed, so a lack of memory in them ends the process.
   std::size_t size(TableId table) override;
   bool contains(TableId table, std::string_view key) override;
-  std::optional<std::string_view> get(TableId table, std::string_view key) noexcept override;
+  std::optional<std::string_view> get(TableId table, std::string_view key) override;
   std::optional<std::string_view> seek(TableId table, std::string_view key, lockstep::detail::Seek where) override;
   void put(TableId table, std::string_view key, std::string_view value) noexcept override;
   bool erase(TableId table, std::string_view key) noexcept override;
@@ -75,6 +75,8 @@ class Transaction final : public lockstep::detail::Rows {
   void unpark(const Deadline& work);
 
  private:
+  std::optional<std::string_view> read(TableId table, std::string_view key) noexcept;
+  bool is_progress_row(TableId table, std::string_view key) const;
   void note_start(TableId table);
   void check_outcome_size();
   void refuse(lockstep::Code code, TableId table, std::string_view why);
@@ -88,6 +90,8 @@ class Transaction final : public lockstep::detail::Rows {
   struct EntryLimit {
     std::size_t bytes_max = 0;
     std::size_t draft_bytes_max = 0;  // the same limit, in terms of logged_bytes()
+    std::size_t memory_bytes_max = 0;
+    std::size_t earlier_memory_bytes = 0;  // of the draft
   };
   std::optional<EntryLimit> entry_limit_;  // nullopt: the changes are for no outcome
   std::vector<TableId> started_tasks_;

@@ -25,7 +25,7 @@ inline base::Status restore_backup(TestMember& member, const BackupFile& file, R
   const Options& options = member.options;
   const node::RestoreTarget target{initial_ids(options.config), store_options(options.tuning), log_options(options.tuning)};
   const auto rows = [&](node::RowConsumer& consumer) { return file.visit_restored(consumer); };
-  return restore_rows(member.machine.world().disk, member.machine.world().random, rows, target, progress);
+  return restore_member(member.machine.world(), rows, target, progress);
 }
 
 // It begins at once, on a connection of its own.

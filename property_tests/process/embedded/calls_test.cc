@@ -140,6 +140,42 @@ TEST_CASE("a stream has every message for a slow reader, and may outlive its mem
   CHECK((!feed.next() && feed.error()->code == Code::unavailable));
 }
 
+TEST_CASE("unread streams share their memory, and each still gets every message") {
+  constexpr int kCount = 12;
+  const Rig rig;
+  lockstep::MemberOptions options = rig.options();
+  options.settings["memory-limit"] = "384MiB";
+  const lockstep::Member member = value_of(lockstep::start<Features>(options));
+  for (int i = 0; i < kCount; ++i) value_of(member.call<Row>("Put", row(std::to_string(i), std::string(100'000, 'x'), "ann")).get());
+
+  // Together they want more than their quarter of the limit.
+  std::vector<lockstep::Stream<Row>> feeds;
+  feeds.reserve(400);
+  for (int i = 0; i < 400; ++i) feeds.push_back(member.stream<Row>("Feed", Row()));
+  for (int i = 0; i < kCount; ++i) {
+    for (lockstep::Stream<Row>& feed : feeds) REQUIRE(feed.next(kLongTime).value().key() == std::to_string(i));
+  }
+}
+
+TEST_CASE("stop() does not wait until a slow callback has had each message") {
+  constexpr int kCount = 200;
+  const Rig rig;
+  std::atomic<int> seen_count = 0;
+  Events<std::string> events;
+  lockstep::Member member = rig.start();
+  for (int i = 0; i < kCount; ++i) value_of(member.call<Row>("Put", row(std::to_string(i), "", "ann")).get());
+  const auto on_message = [&](const Result<Row>& /*message*/) {
+    if (++seen_count == 2) events.add("began");
+    std::this_thread::sleep_for(200ms);
+  };
+  const auto on_end = [&events](const std::optional<lockstep::Error>& error) { events.add(text_of(error)); };
+  REQUIRE(text_of(member.stream<Row>("Feed", row("", "", "ann"), {}, on_message, on_end)) == "none");
+  events.wait_for(1);
+  member.stop();
+  events.wait_for(2);
+  CHECK(seen_count < kCount);
+}
+
 TEST_CASE("a stream with callbacks ends once") {
   const Rig rig;
   Events<std::string> events;

@@ -193,6 +193,10 @@ void Replay::apply_for_service(const ::service::Command& command, std::string_vi
     effect_.what = "a command that the leader's build does not know";
     return;
   }
+  if (command.kind != Kind::call && may_fill_disks_ && has_leader_refused(::service::status_of(node::ErrorId::no_space))) {
+    effect_.what = "a command for which the disks have no space";
+    return;
+  }
   switch (command.kind) {
     case ::service::CommandKind::call: {
       const lockstep::detail::Method* const method = find_method(definition_, command.name);
@@ -240,7 +244,7 @@ void Replay::apply_for_service(const ::service::Command& command, std::string_vi
       effect_.what = "let the next version begin despite some tasks";
       std::erase_if(begun_, [&command](const WorkName& task) { return task.first == command.name; });
       break;
-    case ::service::CommandKind::erase_dropped: erase_dropped(std::string(command.name), command.number); break;
+    case ::service::CommandKind::erase_dropped: erase_dropped(std::string(command.name)); break;
     case ::service::CommandKind::edit: edit(command, caller); break;
   }
 }
@@ -295,12 +299,15 @@ void Replay::take_result(const ::service::Command& command) {
   count_error(name, {});
 }
 
-// Only the leader knows its room, but a write that adds nothing needs none.
+// Only the leader knows its room. But a write that adds nothing needs no quota, and one that only erases needs no disk space either.
 void Replay::check_refusal_for_room(const ::service::Command& command) {
   if (command.payload.empty()) return;  // the log omits a large request
   const Execution execution = reference_.trial(effect_.call);
   const bool stores_much = command.key || (command.session != 0 && execution.answer.response.size() > 4096);
-  if (execution.added_bytes <= 0 && !stores_much) effect_.problem = "refuses a write for lack of room, although that adds nothing";
+  const bool needs_disk =
+      may_fill_disks_ && std::ranges::any_of(execution.changes, [](const Change& one) { return one.value.has_value(); });
+  if (execution.added_bytes <= 0 && !stores_much && !needs_disk)
+    effect_.problem = "refuses a write for lack of room, although that adds nothing";
 }
 
 Replay::Fate Replay::call(const ::service::Command& command) {
@@ -351,22 +358,26 @@ void Replay::tick(const ::service::Command& command) {
     effect_.fired.push_back(timer);
     ++reference_.moment.index;  // removing a timer counts as one write, and its handler as another
     if (timer.table == "$key_timer") on_key_timer();
-    else if (timer.table != kSessionTimers) fire(timer, may_grow);
+    else if (timer.table != kSessionTimers) fire(timer, command.name);
     else if (const Session& session = sessions_.at(timer.key); session.used_at + session.timeout > now()) set_session_timer(timer.key);
     else close_session(timer.key);
     ++reference_.moment.index;
   }
 }
 
-void Replay::fire(const Timer& timer, bool may_grow) {
+void Replay::fire(const Timer& timer, std::string_view tick) {
   if (dropped_.contains(timer.table) && dropped_[timer.table].erase(timer.key) > 0) return set_timer(timer.table, timer.key, std::nullopt);
   const bool fills_index = timer.table.starts_with('$');
   if (holds_work() && !fills_index) return park(timer, "held");
+  if (tick == "park") {
+    if (!may_fill_disks_) effect_.problem = "parks a timer, although the disks have space";
+    return park(timer, "full");
+  }
   if (!fills_index && !begun_.contains({timer.table, timer.key})) effect_.has_other_work = true;
   if (has_crashed(timer.table, ::service::id_of({timer.deadline, timer.table, timer.key}))) return park(timer, "crash");
   if (is_refused(timer.table, Role::uncalled, 0)) return park(timer, "disabled");
   const std::int64_t own_bytes = std::ssize(timer.key) + std::ssize(encode(timer.deadline));
-  if (!may_grow && reference_.trial(timer.table, timer.key).added_bytes > own_bytes) return park(timer, "full");
+  if (!tick.empty() && reference_.trial(timer.table, timer.key).added_bytes > own_bytes) return park(timer, "full");
 
   const Execution execution = reference_.fire(timer.table, timer.key);
   if (execution.waits_for) return park(timer, *execution.waits_for);

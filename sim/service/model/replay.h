@@ -78,8 +78,9 @@ class Replay {
     std::string problem = {};     // not empty: no correct cluster commits this entry
   };
 
-  // Both outlive it.
-  Replay(const Definition& definition, Reference& reference) : definition_(definition), reference_(reference) {}
+  // Both references outlive it. With `may_fill_disks`, a leader may refuse any entry that writes a row.
+  Replay(const Definition& definition, Reference& reference, bool may_fill_disks)
+      : definition_(definition), reference_(reference), may_fill_disks_(may_fill_disks) {}
 
   // Call it for every entry, in order.
   Effect apply(const base::Entry& entry);
@@ -139,7 +140,7 @@ class Replay {
   bool does_drop_wait(std::uint64_t version) const;
   bool store_schema(const ::service::Command& command);
   void drop_tables();
-  void erase_dropped(const std::string& table, std::uint64_t count);
+  void erase_dropped(const std::string& table);
   void edit(const ::service::Command& command, std::string_view caller);
 
   // These functions are defined in replay_keys.cc.
@@ -184,7 +185,7 @@ class Replay {
   bool takes_effect(std::string_view bytes, const ::service::Command& command);
   void count_crash(const ::service::CrashCommand& command, Role role, std::uint64_t request);
   void change_without_handler(const Changes& changes);
-  void fire(const Timer& timer, bool may_grow);
+  void fire(const Timer& timer, std::string_view tick);
   void record_effects(const Changes& changes);
   void set_timer(const std::string& table, const std::string& key, std::optional<lockstep::Time> deadline);
   void open_session(std::uint64_t id, std::string_view owner, lockstep::Duration timeout);
@@ -194,6 +195,7 @@ class Replay {
 
   const Definition& definition_;
   Reference& reference_;
+  const bool may_fill_disks_;
   base::EntryId entry_;                      // the newest
   Effect effect_;                            // the effect of `entry_`
   std::optional<base::Instant> last_stamp_;  // in its term

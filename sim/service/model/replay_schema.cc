@@ -103,10 +103,10 @@ base::LogIndex Replay::erasing_since() const {
   return std::ranges::all_of(dropped_, [](const auto& table) { return table.second.empty(); }) ? base::LogIndex() : dropped_at_;
 }
 
-void Replay::erase_dropped(const std::string& table, std::uint64_t count) {
-  effect_.what = "erase rows of a dropped table";
+void Replay::erase_dropped(const std::string& table) {
+  effect_.what = "erase the rows of a dropped table";
   if (!dropped_.contains(table)) effect_.problem = "erases rows of a table that is not dropped";
-  for (Table& rows = dropped_[table]; count > 0 && !rows.empty(); --count)
+  for (Table& rows = dropped_[table]; !is_held_ && !rows.empty();)
     record_effects(Changes{{table, rows.extract(rows.begin()).key(), std::nullopt}});
 }
 

@@ -5,6 +5,7 @@
 
 #include "core/base/varint.h"
 #include "core/service/schema.h"
+#include "core/service/state/deadlines.h"
 
 namespace sim::service::inline lockstep_internal {
 
@@ -29,18 +30,41 @@ void StoredTables::on_row(const sqlite::RowView& row) {
   const std::optional<std::string> key = take_part(rest);
   has_malformed_row_ = has_malformed_row_ || !table || !key;
   if (has_malformed_row_) return;
-  rows_[*table][*key] = ::service::stores_responses(*table) ? std::string_view() : rest;
-  ++row_counts_[{*table, *key}];
+  Row stored{*table, *key, std::string(::service::stores_responses(*table) ? std::string_view() : rest)};
+  if (!apply_tombstone(stored)) rows_[row.id] = std::move(stored);
+}
+
+bool StoredTables::apply_tombstone(const Row& tombstone) {
+  if (tombstone.table == "$erased") {
+    std::uint64_t id = 0;
+    for (std::string_view distances = tombstone.key; !distances.empty();) rows_.erase(id += base::take_varint(distances).value_or(0));
+    return true;
+  }
+  const bool has_deadlines = tombstone.table == "$dropped_timers";
+  if (tombstone.table != "$dropped" && !has_deadlines) return false;
+  std::erase_if(rows_, [&](const auto& one) {
+    const Row& row = one.second;
+    return row.table == tombstone.key || (has_deadlines && ::service::scheduled_table({row.table, row.key, {}}) == tombstone.key);
+  });
+  return true;
+}
+
+Tables StoredTables::rows() const {
+  Tables tables;
+  for (const auto& [id, row] : rows_) tables[row.table][row.key] = row.value;
+  return tables;
 }
 
 std::string StoredTables::difference(const Definition& definition, const Tables& expected) const {
   constexpr int kRowsOfKeyMax = 5;
   if (has_malformed_row_) return "has a malformed row";
-  for (const auto& [name, count] : row_counts_) {
-    if (count > kRowsOfKeyMax) return "has too many garbage rows for a key (" + row_name(definition, name.first, name.second) + ")";
+  std::map<std::pair<std::string, std::string>, int> counts;
+  for (const auto& [id, row] : rows_) {
+    if (++counts[{row.table, row.key}] > kRowsOfKeyMax)
+      return "has too many garbage rows for a key (" + row_name(definition, row.table, row.key) + ")";
   }
-  const std::string rows = difference_text(definition, rows_, expected);
-  return rows.empty() ? rows : "has other rows than the log gives (" + rows + ")";
+  const std::string text = difference_text(definition, rows(), expected);
+  return text.empty() ? text : "has other rows than the log gives (" + text + ")";
 }
 
 void Inspection::on_store_read(base::Status status) {

@@ -1,6 +1,7 @@
 // sim/service/oracles/inspection.h: opens the store of a stopped member, and compares its rows with the reference's.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
@@ -22,15 +23,22 @@ class StoredTables final : public sqlite::RowVisitor {
  public:
   void on_row(const sqlite::RowView& row) override;
 
-  const Tables& rows() const { return rows_; }
+  Tables rows() const;
   const std::optional<::service::Header>& header() const { return header_; }
   // Returns the end of a sentence about the store; empty if it has exactly these rows, and no more superseded ones than the
   // format allows.
   std::string difference(const Definition& definition, const Tables& expected) const;
 
  private:
-  Tables rows_;
-  std::map<std::pair<std::string, std::string>, int> row_counts_;  // including garbage
+  struct Row {
+    std::string table;
+    std::string key;
+    std::string value;
+  };
+  // Returns false if the row is no tombstone.
+  bool apply_tombstone(const Row& tombstone);
+
+  std::map<std::uint64_t, Row> rows_;  // by ID, including garbage
   std::optional<::service::Header> header_;
   bool has_malformed_row_ = false;
 };

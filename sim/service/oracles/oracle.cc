@@ -73,6 +73,10 @@ const char* count_name(Replay::Fate fate) {
 
 }  // namespace
 
+bool may_fill_disks(const Plan& plan) {
+  return plan.rates.contains("disk.no_space") || std::ranges::contains(plan.actions, ActionKind::disk_full, &Action::kind);
+}
+
 std::string_view ServiceOracle::promise(std::string_view oracle) {
   if (oracle == kLinearizability) return "every response is that of a single copy of the service, at some moment during the call";
   if (oracle == kRetries) return "a write takes effect at most once, however often its client retries it";
@@ -369,9 +373,7 @@ bool ServiceOracle::is_unknown(const OpenCall& open, const rpc::Status& status) 
   if (is_refusal_after_crashes(status)) return !open.call.method->is_write && ever_disabled_.contains(open.call.method->name);
   if (status == ::service::status_of(node::ErrorId::corrupt)) return had_corrupt_alarm_;
   if (status == ::service::status_of(node::ErrorId::no_space)) {
-    const auto fills_disk = [](const Action& action) { return action.kind == ActionKind::disk_full; };
-    return plan_.sizes.contains("quota_backend_bytes") || replay_.alarms().was_active(etcdserverpb::NOSPACE) ||
-           plan_.rates.contains("disk.no_space") || std::any_of(plan_.actions.begin(), plan_.actions.end(), fills_disk);
+    return plan_.sizes.contains("quota_backend_bytes") || replay_.alarms().was_active(etcdserverpb::NOSPACE) || may_fill_disks(plan_);
   }
   if (status == ::service::method_retired(open.call.method->name)) return open.call.method->until <= replay_.version();
   // A member of the previous release may run until it learns of the new version. Any other one must catch up.

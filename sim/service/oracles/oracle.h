@@ -52,6 +52,9 @@
 namespace sim::service::inline lockstep_internal {
 
 // Every `now` is the true time.
+// Whether the plan has a fault that leaves a disk without space.
+bool may_fill_disks(const Plan& plan);
+
 class ServiceOracle {
  public:
   static constexpr std::string_view kLinearizability = "linearizability";
@@ -184,7 +187,7 @@ class ServiceOracle {
   const bool is_simulated_;
   Counts counts_;
   Reference reference_;
-  Replay replay_{definition_, reference_};
+  Replay replay_{definition_, reference_, may_fill_disks(plan_)};
   WorkOracle work_;
   LimitOracle limits_{plan_, definition_, findings_, counts_};
   WaitOracle waits_{plan_, replay_, findings_, counts_};

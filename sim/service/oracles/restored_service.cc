@@ -154,7 +154,7 @@ class RestoredService final : public Restoration {
     const base::Result<::service::BackupFile> file = ::service::BackupFile::open(source);
     if (!file) return base::fail(file.error());
     const auto rows = [&](node::RowConsumer& consumer) { return file->visit_restored(consumer); };
-    return node::restore_rows(world.disk, world.random, rows, target, timeouts);
+    return ::service::restore_member(world, rows, target, timeouts);
   }
 
   std::unique_ptr<node::Application> make_application(const io::World& world, const node::Config& config,
@@ -284,7 +284,7 @@ class RestoredService final : public Restoration {
     std::erase_if(workload.checks, [](const lockstep::detail::Check& check) { return check.uses_fakes; });
     Counts counts;
     Reference reference(workload, backup_.plan.seed, findings_, counts);
-    Replay replay(workload.definition(), reference);
+    Replay replay(workload.definition(), reference, false);
     WorkOracle work(workload, replay, findings_);
     for (const base::Entry& old : std::span(backup_.oracle.entries()).first(backup_.applied.value()))
       work.on_applied({}, replay.apply(old));

@@ -3,6 +3,7 @@
 // A starting member rewrites parts of its WAL and its store, and then applies the WAL. This reads both as they are. It applies nothing,
 // because that would run handlers, which may be of another build or may have crashed the member.
 #include <algorithm>
+#include <functional>
 #include <span>
 #include <utility>
 
@@ -10,6 +11,7 @@
 #include "apps/lib/hosting/dump/read_only_disk.h"
 #include "apps/lib/hosting/dump/sources.h"
 #include "core/node/repair/files.h"
+#include "core/service/state/tombstones.h"
 #include "io/real/random.h"
 #include "storage/sqlite/directory.h"
 #include "storage/sqlite/row_cursor.h"
@@ -59,16 +61,15 @@ base::Result<LogSummary> read_wal(io::Disk& disk) {
   return summary;
 }
 
-base::Status read_bucket(sqlite::Connection& connection, sqlite::ValueReader& values, sqlite::Bucket bucket, node::RowConsumer& consumer,
-                         base::Hash128& sum) {
+base::Status read_bucket(sqlite::Connection& connection, sqlite::ValueReader& values, sqlite::Bucket bucket,
+                         const std::function<base::Status(const sqlite::RowView&)>& take) {
   base::Result<sqlite::RowCursor> rows = sqlite::RowCursor::open(connection, bucket);
   if (!rows) return base::fail(rows.error());
   for (;;) {
     const base::Result<std::optional<sqlite::RowView>> row = rows->next(values);
     if (!row) return base::fail(row.error());
     if (!*row) return {};
-    sum.add(hash(**row));
-    if (base::Status taken = consumer.take(**row); !taken) return taken;
+    if (base::Status taken = take(**row); !taken) return taken;
   }
 }
 
@@ -91,9 +92,20 @@ base::Result<base::LogIndex> read_store(io::Disk& disk, const base::StoreMark& m
   if (meta->applied.index < mark.applied) return base::fail(base::Code::damaged, store.directory() + " has lost changes that were durable");
 
   sqlite::ValueReader values(store, sqlite::ReadsIn::job);
+  service::Tombstones tombstones;
+  const base::Status searched = read_bucket(*connection, values, sqlite::Bucket::key, [&](const sqlite::RowView& row) {
+    tombstones.passes(row);
+    return base::Status();
+  });
+  if (!searched) return base::fail(searched.error());
+
   base::Hash128 sum;
+  const auto take = [&](const sqlite::RowView& row) {
+    sum.add(hash(row));
+    return tombstones.passes(row) ? consumer.take(row) : base::Status();
+  };
   for (int bucket = 0; bucket < sqlite::kBucketCount; ++bucket) {
-    const base::Status read = read_bucket(*connection, values, static_cast<sqlite::Bucket>(bucket), consumer, sum);
+    const base::Status read = read_bucket(*connection, values, static_cast<sqlite::Bucket>(bucket), take);
     if (!read) return base::fail(read.error());
   }
   if (sum != meta->rows) return base::fail(base::Code::damaged, "the rows in " + store.directory() + " do not match their hash");

@@ -21,53 +21,73 @@ rpc::Status status_of(lockstep::Error error) { return {static_cast<rpc::StatusCo
 
 lockstep::Error call_cancelled() { return client::client_error(lockstep::Code::cancelled, "the program has cancelled the call"); }
 
-// Moves the messages of one stream from its client to its buffer.
+// Moves the messages of one stream from its client to its buffer, and reports their memory to the port. So it outlasts the stream's end
+// until the program has read them.
 class LoopCalls::Reader final {
  public:
   Reader(LoopCalls& calls, std::shared_ptr<OpenStream> stream)
-      : calls_(calls),
-        world_(calls.world_.world()),
-        stream_(std::move(stream)),
-        client_(world_, calls.port_, with_callback(stream_->options), *stream_->request, *stream_->response) {
+      : calls_(calls), world_(calls.world_.world()), memory_(calls.port_.memory()), stream_(std::move(stream)) {
+    service::StreamClient::Options options = stream_->options;
+    options.on_ready = [this] { on_ready(); };
+    options.is_awaited = [this] { return stream_->is_awaited(); };
+    client_.emplace(world_, calls.port_, std::move(options), *stream_->request, *stream_->response);
     if (const std::optional<base::Instant> deadline = calls.instant_of(stream_->deadline)) world_.clock.arm(timer_, *deadline);
   }
   Reader(const Reader&) = delete;
   Reader& operator=(const Reader&) = delete;
+  ~Reader() { memory_.change(io::MemoryUse::streams, held_bytes_, 0); }
 
   void update() { world_.loop.at_end_of_turn(hook_); }
-  // Destroys the reader.
-  void end(std::optional<lockstep::Error> error) {
-    stream_->end(std::move(error));
-    calls_.readers_.erase(stream_.get());
-  }
+  // Whether callbacks have yet to get the last messages of a stream that has ended.
+  bool is_draining() const { return !client_ && stream_->on_readable; }
+  void abort(const lockstep::Error& error) { stream_->abort(error); }
 
  private:
-  service::StreamClient::Options with_callback(service::StreamClient::Options options) {
-    options.on_ready = [this] { update(); };
-    return options;
+  static constexpr std::size_t kBufferBytesMax = 256U << 10U;
+  // Fewer bytes do not count, because the program would have to wake the loop after each small message.
+  static constexpr std::size_t kCountedBytesMin = 1024;
+
+  void on_ready() {
+    while (std::optional<std::string> message = client_->take()) stream_->push(std::move(*message));
+    count_buffer();
+    if (client_->status()) update();
+  }
+
+  void count_buffer() {
+    const std::size_t bytes_max = std::clamp<std::size_t>(memory_.stream_bytes_max(), 1, kBufferBytesMax);
+    const std::size_t bytes_min = client_ ? std::min(bytes_max, kCountedBytesMin) : 1;
+    const std::size_t bytes = stream_->unread_bytes(bytes_min);
+    memory_.change(io::MemoryUse::streams, held_bytes_, bytes >= bytes_min ? bytes : 0);
+    if (client_) client_->pause(bytes >= bytes_max);
   }
 
   void on_end_of_turn() {
-    if (stream_->is_cancelled()) return end(std::nullopt);
-    while (stream_->has_room()) {
-      std::optional<std::string> message = client_.take();
-      if (!message) break;
-      stream_->push(std::move(*message));
-    }
-    const std::optional<rpc::Status> status = client_.status();
-    if (status) end(status->code == rpc::StatusCode::ok ? std::nullopt : std::optional(error_of(*status)));
+    const std::optional<rpc::Status> status = client_ ? client_->status() : std::nullopt;
+    if (stream_->is_cancelled()) end(std::nullopt);
+    else if (status) end(status->code == rpc::StatusCode::ok ? std::nullopt : std::optional(error_of(*status)));
+    count_buffer();
+    if (!client_ && held_bytes_ == 0) calls_.readers_.erase(stream_.get());
   }
 
   void on_timer() {
-    const std::string& failure = client_.last_failure();
+    const std::string& failure = client_->last_failure();
     end(client::client_error(lockstep::Code::deadline_exceeded,
                              "the deadline passed" + (failure.empty() ? "" : "; the last failure was " + failure)));
+    update();
+  }
+
+  void end(std::optional<lockstep::Error> error) {
+    stream_->end(std::move(error));
+    client_.reset();
+    timer_.disarm();
   }
 
   LoopCalls& calls_;
   const io::World& world_;
+  io::MemoryLedger& memory_;
   const std::shared_ptr<OpenStream> stream_;
-  service::StreamClient client_;
+  std::optional<service::StreamClient> client_;  // until the stream's end
+  std::size_t held_bytes_ = 0;
   io::Timer timer_{[this] { on_timer(); }};
   io::EndOfTurn hook_{[this] { on_end_of_turn(); }};
 };
@@ -151,7 +171,13 @@ void LoopCalls::begin(const std::shared_ptr<OpenStream>& stream) {
 
 void LoopCalls::end_all(const lockstep::Error& error) {
   pool_.cancel_all(status_of(error));
-  while (!readers_.empty()) readers_.begin()->second->end(error);
+  for (const auto& [stream, reader] : readers_) reader->abort(error);
+  readers_.clear();
+}
+
+bool LoopCalls::is_busy() {
+  const auto is_draining = [](const auto& one) { return one.second->is_draining(); };
+  return pool_.has_calls() || !queue_.take().empty() || std::ranges::any_of(readers_, is_draining);
 }
 
 }  // namespace hosting

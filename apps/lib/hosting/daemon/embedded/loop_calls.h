@@ -28,13 +28,13 @@ class LoopCalls final : private io::real::Source {
   static bool post(CallQueue& queue, std::shared_ptr<OpenCall> call);
   static bool post(CallQueue& queue, std::shared_ptr<OpenStream> stream);
   static bool post_cancellation(CallQueue& queue, std::weak_ptr<OpenCall> call);
-  // The stream has room again, or is cancelled.
+  // The stream's buffer is empty again, or it is cancelled.
   static bool post_update(CallQueue& queue, std::weak_ptr<OpenStream> stream);
 
   // --- for the loop's thread ---
   std::string metrics() const { return port_.metrics(); }
-  // Whether a unary call is open, or a task has not run.
-  bool is_busy() { return pool_.has_calls() || !queue_.take().empty(); }
+  // Whether a unary call is open, a task has not run, or a callback has yet to get the end of its stream.
+  bool is_busy();
   void end_all(const lockstep::Error& error);
 
  private:

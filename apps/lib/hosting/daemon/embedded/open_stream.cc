@@ -8,8 +8,6 @@ namespace hosting::inline lockstep_internal {
 
 namespace {
 
-constexpr std::size_t kStreamBufferBytes = 256U << 10U;
-
 std::size_t counted_size(const std::string& message) { return message.size() + sizeof(std::string); }
 
 }  // namespace
@@ -21,6 +19,7 @@ void OpenStream::cancel_on(const std::stop_token& token) {
 OpenStream::Event OpenStream::next(Deadline until) {
   std::unique_lock lock(mutex_);
   const auto has_event = [this] { return !messages_.empty() || is_ended_; };
+  is_asked_ = messages_.empty();
   if (!until) changed_.wait(lock, has_event);
   if (until && !changed_.wait_until(lock, *until, has_event)) {
     is_reader_waiting_ = true;
@@ -46,15 +45,16 @@ void OpenStream::cancel(const lockstep::Error& error) {
     if (cancellation_ || (is_ended_ && messages_.empty())) return;
     cancellation_ = error;
     messages_.clear();
+    bytes_ = 0;
     permit_.release();
   }
   LoopCalls::post_update(*queue_, weak_from_this());
 }
 
-bool OpenStream::has_room() {
+std::size_t OpenStream::unread_bytes(std::size_t notified_from) {
   const std::lock_guard lock(mutex_);
-  is_loop_waiting_ = bytes_ >= kStreamBufferBytes;
-  return !is_loop_waiting_;
+  is_loop_waiting_ = bytes_ >= notified_from;
+  return bytes_;
 }
 
 bool OpenStream::is_cancelled() {
@@ -62,9 +62,15 @@ bool OpenStream::is_cancelled() {
   return cancellation_.has_value();
 }
 
+bool OpenStream::is_awaited() {
+  const std::lock_guard lock(mutex_);
+  return is_asked_ || (on_readable && messages_.empty());
+}
+
 void OpenStream::push(std::string message) {
   std::unique_lock lock(mutex_);
   if (cancellation_ || is_ended_) return;
+  is_asked_ = false;
   bytes_ += counted_size(message);
   messages_.push_back(std::move(message));
   notify(lock);
@@ -75,6 +81,18 @@ void OpenStream::end(std::optional<lockstep::Error> error) {
   if (std::exchange(is_ended_, true)) return;
   error_ = std::move(error);
   notify(lock);
+}
+
+void OpenStream::abort(const lockstep::Error& error) {
+  {
+    const std::lock_guard lock(mutex_);
+    if (on_readable && !messages_.empty()) {
+      messages_.clear();
+      bytes_ = 0;
+      error_ = error;  // it may have ended without one
+    }
+  }
+  end(error);
 }
 
 void OpenStream::notify(std::unique_lock<std::mutex>& lock) {

@@ -1,6 +1,6 @@
 // apps/lib/hosting/daemon/embedded/open_stream.h: one stream of the program, as the buffer between the member's loop and the stream's reader.
 //
-// Invariant: the loop adds messages only while the buffer has room, and the reader asks for more when it has emptied a full buffer.
+// Invariant: when the reader has emptied the buffer, it notifies the loop, if that has paused the stream or still counts its memory.
 #pragma once
 
 #include <condition_variable>
@@ -46,9 +46,14 @@ class OpenStream final : public std::enable_shared_from_this<OpenStream> {
   void cancel(const lockstep::Error& error);
 
   // --- for the loop ---
-  bool has_room();
+  // The memory of the unread messages. If it is at least `notified_from`, an update follows when they are read.
+  std::size_t unread_bytes(std::size_t notified_from);
   bool is_cancelled();
+  // Whether it is empty, and has callbacks or a reader that has asked for a message.
+  bool is_awaited();
   void push(std::string message);
+  // As end(), but a callback gets no further message. The member's stop would wait for each.
+  void abort(const lockstep::Error& error);
   // No effect after the first call. The watchdog may call it too.
   void end(std::optional<lockstep::Error> error);
 
@@ -61,8 +66,9 @@ class OpenStream final : public std::enable_shared_from_this<OpenStream> {
   CallQueue::Permit permit_;  // until the reader has seen the end, or has cancelled
   std::deque<std::string> messages_;
   std::size_t bytes_ = 0;
-  bool is_loop_waiting_ = false;   // for room
+  bool is_loop_waiting_ = false;   // for an empty buffer
   bool is_reader_waiting_ = true;  // for on_readable
+  bool is_asked_ = false;          // next() has found it empty, and it has stayed so
   bool is_ended_ = false;
   std::optional<lockstep::Error> error_;
   std::optional<lockstep::Error> cancellation_;
