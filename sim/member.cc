@@ -184,6 +184,7 @@ void Member::tell(const Action& action) {
 void Member::look_at_turn() {
   const io::Budget& done = node_.host().last_turn();
   if (done.spent() <= io::kTurnMax || course_.is_inspecting) return;
+  if (done.spent() - course_.tenant.bulk_work_in(done) <= io::kTurnMax) return;
   const base::Duration waited(static_cast<std::int64_t>(done.count(io::Work::page_fetched)) * price_of(io::Work::page_fetched));
   if (course_.tenant.has_long_handlers() && done.spent() - waited <= io::kTurnMax && course_.findings.exempt(Exemption::cold_pages_in_long_turn)) return;
   course_.findings.safety("turns", "member " + name() + " worked for " + seconds_text(done.spent()) + " in one turn: " + io::to_text(done),

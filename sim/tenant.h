@@ -117,6 +117,8 @@ class Tenant {
   virtual bool reports_raft_events() const { return true; }
   // Its members run handlers that read many rows in one go. The limit of a turn then excludes their waits for the disk.
   virtual bool has_long_handlers() const { return false; }
+  // The part of a turn for which the workload itself has asked, with a request that concerns thousands of rows.
+  virtual base::Duration bulk_work_in(const io::Budget& /*turn*/) const { return {}; }
 
   // What a store of this generation consists of when it has come as a snapshot.
   virtual std::vector<std::string> store_files(base::StoreGeneration generation) const = 0;

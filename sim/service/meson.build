@@ -12,6 +12,7 @@ sim_service_lib = static_library('lockstep_sim_service',
   'oracles/change_comparison.cc', 'operators/copy_taker.cc', 'operators/crash_operator.cc', 'oracles/crash_oracle.cc', 'scenario/divergence.cc', 'operators/handler_bugs.cc',
   'operators/editors.cc', 'operators/leader_movers.cc', 'model/exceptions.cc', 'oracles/limit_oracle.cc', 'model/replay_keys.cc', 'model/replay_schema.cc', 'operators/wrong_build.cc',
   'oracles/backups.cc', 'scenario/members.cc', 'model/replay_work.cc', 'oracles/restored_service.cc', 'scenario/service_run.cc',
+  'limits/bulk_run.cc', 'limits/bulk_service.cc', 'limits/disk_run.cc', 'limits/memory_run.cc', 'limits/scenario.cc', 'limits/wake_run.cc',
   'model/upgrades_in_turn.cc', 'oracles/switch_oracle.cc', 'oracles/wait_oracle.cc', 'oracles/work_oracle.cc',
   kwargs: judge_settings, dependencies: sim_service_deps)
 sim_service_dep = declare_dependency(link_with: [sim_service_lib, reference_lib], include_directories: root_inc, dependencies: sim_service_deps)

@@ -63,8 +63,8 @@ int run_simulation(const Workload& given, int argc, char** argv) {
   }
   runs::Program program{name, workload->definition().name + " on " + hosting::build_text(), sim::service::make_scenarios(*workload), false};
   // A service's own bugs mostly show in an ordinary cluster, which is also what `mixed` mostly draws.
-  program.weights = {{"mixed", 12},  {"cluster", 12}, {"rot", 1},     {"checks", 2},    {"renewal", 2},
-                     {"lineage", 2}, {"crashes", 1},  {"archive", 1}, {"divergence", 1}};
+  program.weights = {{"mixed", 12},  {"cluster", 12}, {"rot", 1},     {"checks", 2},     {"renewal", 2},
+                     {"lineage", 2}, {"crashes", 1},  {"archive", 1}, {"divergence", 1}, {"limits", 1}};
   const std::string about = "Tests " + workload->definition().name + " in a deterministic simulator, and against running members.";
   const hosting::ServiceProgram daemon(name, workload->definition().name, workload->definition().version, workload->make_service);
   ::service::Options replay_options;

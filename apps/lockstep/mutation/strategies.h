@@ -58,6 +58,7 @@ inline constexpr std::array<Strategy, 45> kStrategies = {{
     {"seeds", "features", "property_tests/process/service/features_sim", "--scenario crashes", 3},
     {"seeds", "features", "property_tests/process/service/features_sim", "--scenario archive", 1},
     {"seeds", "features", "property_tests/process/service/features_sim", "--scenario divergence", 1},
+    {"seeds", "features", "property_tests/process/service/features_sim", "--scenario limits", 1},
     {"seeds", "features", "property_tests/process/service/accounts_sim", "--scenario life", 2},
     {"seeds", "features", "property_tests/process/service/keys_sim", "--scenario life", 2},
     {"seeds", "features", "property_tests/process/service/reminders_sim", "--scenario life", 2},

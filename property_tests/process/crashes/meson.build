@@ -18,6 +18,7 @@ test('service_proxies', python, suite: ['process', 'slow'], timeout: 300, args: 
   meson.project_source_root() / 'build/nginx/usr/sbin/nginx', meson.project_source_root() / 'build/haproxy/usr/sbin/haproxy'])
 
 test('divergence_sim', simulate, suite: 'sim', timeout: 300, args: [features_sim_exe, '8', '--scenario', 'divergence'])
+test('limits_sim', simulate, suite: 'sim', timeout: 300, args: [features_sim_exe, '8', '--scenario', 'limits'])
 test('crashes_sim', simulate, suite: 'sim', timeout: 300, args: [features_sim_exe, '12', '--scenario', 'crashes'])
 test('crashes_sim_long', features_sim_exe, suite: 'long', timeout: 1800, is_parallel: false,
   args: ['sim', '--scenario', 'crashes', '--seeds', '13..500', '--jobs', '2', '--traces', meson.current_build_dir()])

@@ -23,7 +23,8 @@ namespace sim::service::inline lockstep_internal {
 class LimitOracle {
  public:
   static constexpr std::string_view kName = "limits";
-  static constexpr std::string_view kPromise = "a leader that is beyond the quota and its reserve lets no timer, task or result add data";
+  static constexpr std::string_view kPromise =
+      "a member keeps to the limits of its quota, its disk and its memory, and wakes only the calls that a write can help";
 
   enum class Kind : std::uint8_t { other, tick, result };
 

@@ -24,6 +24,7 @@
 #include "sim/node/sizes/sizes.h"
 #include "sim/node/spans/span_clients.h"
 #include "sim/plan/swarm.h"
+#include "sim/service/limits/scenario.h"
 #include "sim/service/model/draw.h"
 #include "sim/service/operators/crash_operator.h"
 #include "sim/service/operators/editors.h"
@@ -252,6 +253,7 @@ std::vector<std::unique_ptr<Scenario>> make_scenarios(const Workload& workload) 
   for (const ScenarioKind& kind : kScenarioKinds) scenarios.push_back(std::make_unique<ServiceScenario>(workload, &kind));
   scenarios.push_back(make_lineage(workload));
   scenarios.push_back(make_divergence());
+  scenarios.push_back(make_limits());
   return scenarios;
 }
 

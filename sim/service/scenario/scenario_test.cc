@@ -139,7 +139,7 @@ TEST_CASE("a seed of `mixed` has the plan of the scenario that it names, and mem
     const std::string_view name = scenarios[index]->name();
     CHECK_EQ(drawn[index] == 0,
              name == "repair" || name == "renewal" || name == "sparse" || name == "crashes" || name == "archive" || name == "life" ||
-                 name == "lineage" || name == "divergence");  // only by name
+                 name == "lineage" || name == "divergence" || name == "limits");  // only by name
   }
 }
 
