@@ -58,8 +58,10 @@ constexpr bool is_about_crash(CommandKind kind) {
 
 // The `name` of a tick whose handlers may not make the tables grow, from feature level 16 on (state/growth.h).
 inline constexpr std::string_view kTickWithoutGrowth = "full";
-// From feature level 23 on: that of a tick which parks its timers without running them, because the disk has no space for their changes.
+// From feature level 23 on, a tick with one of these payloads runs no handler. The first parks its timers, because the disks have no space
+// for their changes. The second makes such timers due again.
 inline constexpr std::string_view kTickThatParks = "park";
+inline constexpr std::string_view kTickThatUnparks = "unpark";
 
 // The leader's clocks when it appended the entry.
 struct Stamp {

@@ -62,7 +62,7 @@ kinds_dep = declare_dependency(sources: kinds_proto[1], dependencies: features_d
 # `service` tests the replicated state, and `service_member` the rest. They are two programs, so that ./test compiles only the first.
 test('service', executable('service_test',
   'answer_test.cc', 'schema_test.cc', 'leader/versions_test.cc',
-  'state/draft_test.cc', 'state/outcomes_test.cc',
+  'state/disk_space_test.cc', 'state/draft_test.cc', 'state/outcomes_test.cc',
   'state/drops_test.cc', 'state/garbage_test.cc', 'state/idempotency_keys_test.cc',
   'state/growth_test.cc', 'state/index_test.cc', 'state/read_set_test.cc', 'state/releases_test.cc', 'state/tables_test.cc',
   'state/timers_test.cc', 'state/tombstones_test.cc', 'state/work_test.cc',

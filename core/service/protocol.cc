@@ -140,6 +140,10 @@ rpc::Status changes_lack_memory(std::size_t bytes_max) {
                                                           " bytes of memory; split the work, use a task, or raise --memory-limit");
 }
 
+rpc::Status erasure_too_large() {
+  return failure(rpc::StatusCode::resource_exhausted, "the disk is too full for the log entry of this write; erase fewer rows at once");
+}
+
 rpc::Status leader_lacks_method(std::string_view method) {
   return failure(rpc::StatusCode::unimplemented, "the leader's build has no write " + std::string(method) + "; finish the upgrade");
 }

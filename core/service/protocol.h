@@ -77,6 +77,7 @@ rpc::Status request_crashed();
 rpc::Status command_void();
 rpc::Status outcome_too_large(std::size_t bytes_max);
 rpc::Status changes_lack_memory(std::size_t bytes_max);
+rpc::Status erasure_too_large();
 rpc::Status leader_lacks_method(std::string_view method);
 rpc::Status malformed(const google::protobuf::Descriptor& request);
 // The node's errors, in words that do not mention etcd. Another member may serve a call that fails with UNAVAILABLE.

@@ -62,6 +62,8 @@ std::optional<Changes> describe_outcome(const std::vector<service::TableInfo>& c
   const std::optional<service::LoggedOutcome> outcome = service::decode_outcome(bytes);
   if (!outcome) return std::nullopt;
   Changes changes{kind_text(bytes), {}};
+  if (const std::optional<service::Command> command = outcome->drops_table ? service::decode(bytes) : std::nullopt)
+    changes.rows.push_back(R"({"table":")" + base::escaped(command->name) + R"(","drop":true})");
   for (const RowChange& change : changes_in(*outcome)) {
     if (!service::is_internal_table(change.table)) changes.rows.push_back(change_json(catalog, change, with_values));
   }

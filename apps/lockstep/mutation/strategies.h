@@ -25,7 +25,7 @@ constexpr Strategy properties_of(std::string_view program, std::string_view case
 
 inline constexpr std::string_view kSimulatorProgram = "apps/lockstep/lockstep";
 
-inline constexpr std::array<Strategy, 45> kStrategies = {{
+inline constexpr std::array<Strategy, 46> kStrategies = {{
     {"raft alone", "", "core/raft/raft_nemesis_test", "$program --seed $((seed * 1000)) --steps $((seconds * 1000000))", 2},
     {"state model", "", "sim/etcd/state_model_test", "RC_PARAMS=\"seed=$seed max_success=$((seconds * 60)) noshrink=1\" $program", 1},
     {"focused", "cluster", kSimulatorProgram, "--scenario cluster --focused", 5},

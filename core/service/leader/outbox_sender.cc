@@ -217,7 +217,7 @@ void OutboxSender::propose(Attempt& attempt) {
   attempt.stage = Stage::proposed;
   const bool is_paused = context_.machine.alarms().is_active(etcdserverpb::CORRUPT) ||
                          context_.machine.crash_tables().is_disabled(name(), HandlerRole::uncalled);
-  const bool may_grow = context_.allows(Growth::reserve);
+  const bool may_grow = context_.allows(Growth::reserve, attempt.lacks_space ? attempt.response.size() : 0);
   // An operator may have disarmed the alarm without making space. A full disk has none.
   if (attempt.lacks_space && !context_.quota->has_room_for(1)) context_.quota->begin_alarm();
   const bool lacks_index = attempt.lacks_index && !context_.machine.state().incomplete_fills().empty();

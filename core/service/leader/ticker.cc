@@ -24,6 +24,7 @@ void Ticker::on_leader(base::MemberId leader) {
   }
   timer_.disarm();
   term_.reset();
+  refusal_count_ = 0;
   if (!is_stopped_ && leader == context_.machine.member()) term_ = context_.replica.status().term;
 }
 
@@ -34,7 +35,13 @@ void Ticker::stop() {
 
 // Whether the timers that wait for space may run. It is called for every entry, and mostly there are none.
 bool Ticker::may_unpark() const {
-  return context_.machine.tables().size(context_.machine.schema().parked()) > 0 && context_.lets_timers_grow();
+  return context_.machine.tables().size(context_.machine.schema().parked()) > 0 && context_.allows(Growth::reserve);
+}
+
+bool Ticker::should_retry_for_disk() const {
+  const Machine& machine = context_.machine;
+  if (machine.tables().size(machine.schema().parked()) == 0 || context_.world.clock.now() < retries_for_disk_at_) return false;
+  return machine.work().first_parked_for_disk() && context_.disks.room().cleanup > 0 && !machine.alarms().is_active(etcdserverpb::CORRUPT);
 }
 
 std::optional<base::Instant> Ticker::next_tick() const {
@@ -44,6 +51,7 @@ std::optional<base::Instant> Ticker::next_tick() const {
   if (is_proposed_ || term_ != machine.backend().applied_term()) return std::nullopt;
   if (context_.is_below_floor() || !machine.has_accepted_build()) return std::nullopt;
   if (context_.is_resuming()) return std::nullopt;
+  if (should_retry_for_disk()) return std::max(context_.world.clock.now(), rests_until_);
   const std::optional<Deadline> timer = machine.work().next(may_unpark());
   if (!timer) return std::nullopt;
   const Header& header = machine.header();
@@ -82,19 +90,28 @@ std::uint64_t Ticker::plan_round(std::size_t tick_count) {
   return std::max<std::uint64_t>(count, 1);
 }
 
+std::string_view Ticker::choose_action() {
+  constexpr int kTimeoutsUntilRetry = 5;
+  if (refusal_count_ < 2) return refusal_count_ == 0 && should_retry_for_disk() ? kTickThatUnparks : "";
+  retries_for_disk_at_ = context_.world.clock.now() + kTimeoutsUntilRetry * context_.config.election_timeout;
+  return kTickThatParks;
+}
+
 void Ticker::on_timer() {
   const std::optional<base::Instant> at = next_tick();
   const base::Instant now = context_.world.clock.now();
   if (!at) return;
   if (*at > now) return arm(*at);
-  const bool grows = context_.lets_timers_grow();
-  if (grows) context_.disks.forget_refused_ticks();
-  const std::string_view name = grows ? "" : refusal_count_ < 2 ? kTickWithoutGrowth : kTickThatParks;
-  const auto tick = [&](std::uint64_t timer_count) { return encode({CommandKind::tick, context_.machine.build(), timer_count, name}); };
+  const bool may_grow = context_.allows(Growth::reserve);
+  const std::string_view action = choose_action();
+  const auto tick = [&](std::uint64_t timer_count) {
+    return encode({CommandKind::tick, context_.machine.build(), timer_count, may_grow ? "" : kTickWithoutGrowth, action});
+  };
   // Near a limit, the next entry must wait until the size of this one is known.
-  const bool is_near_limit = grows && (!context_.allows(Growth::rows) || context_.machine.is_short_of_space());
+  const bool is_near_limit = may_grow && (!context_.allows(Growth::rows) || context_.machine.is_short_of_space());
   std::uint64_t left = plan_round(is_near_limit ? 1 : extra_ticks_.size() + 1);
   if (refusal_count_ > 0) left = 1;
+  if (action == kTickThatUnparks) left = kTimersPerTick;
   for (ExtraTick& extra : extra_ticks_) {
     if (left <= kTimersPerTick || extra.is_proposed) continue;
     extra.is_proposed = context_.replica.propose(tick(kTimersPerTick), {}, 0, extra).has_value();

@@ -8,7 +8,8 @@
 // as the round took. So a client's write waits for at most one round.
 //
 // The executor refuses a tick whose changes do not fit on the disks. The ticker then tries the first timer alone, and if that is refused
-// too, parks it. So it does not hold up the task that would make space.
+// too, parks it. So it does not hold up the task that would make space. A few seconds after it has parked the last one, it makes them all
+// due again.
 #pragma once
 
 #include <array>
@@ -42,6 +43,9 @@ class Ticker final : private replica::Proposal {
   void on_applied(std::string response) override;
   void on_refused(const base::Error& error) override;
   bool may_unpark() const;
+  bool should_retry_for_disk() const;
+  // Returns the payload of the next tick.
+  std::string_view choose_action();
   std::optional<base::Instant> next_tick() const;
   // Returns the number of timers, and sets `round_cost_`.
   std::uint64_t plan_round(std::size_t tick_count);
@@ -54,6 +58,7 @@ class Ticker final : private replica::Proposal {
   base::Duration round_cost_{};  // estimated, of the last round
   base::Instant rests_until_;
   int refusal_count_ = 0;  // of the last rounds
+  base::Instant retries_for_disk_at_;
   std::array<ExtraTick, 15> extra_ticks_;
   base::Instant armed_for_;
   io::Timer timer_{[this] { on_timer(); }};

@@ -29,6 +29,8 @@ void RowFreer::on_timer() {
 
   sqlite::Backend& backend = machine.backend();
   Tables& tables = machine.store().tables();
+  // A store that refuses data then measures its disk again, which an operator may have enlarged.
+  static_cast<void>(backend.has_room_for(0));
   const bool needs_dense_pages = is_near_quota(context_);
   backend.want_dense_pages(needs_dense_pages);
   const bool frees_garbage = needs_dense_pages || backend.is_tight();

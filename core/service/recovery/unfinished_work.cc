@@ -39,7 +39,7 @@ std::string_view cause_text(FailureCause cause) {
 
 std::string parked_text(const std::string& reason) {
   if (reason == kParkedWhileDisabled) return "their handler is disabled";
-  return reason == kParkedWhileFull ? "the store or a disk is full" : "the index or migration " + reason.substr(1) + " is not complete";
+  return is_lack_of_space(reason) ? "the store or a disk is full" : "the index or migration " + reason.substr(1) + " is not complete";
 }
 
 void add_schema_work(const CallContext& context, std::vector<UnfinishedWork>& all) {
@@ -117,7 +117,7 @@ std::vector<UnfinishedWork> unfinished_work(const CallContext& context, const st
   add_unfinished(all, "lost", "", machine.work().earlier().list().lost_count(), "the list of failed work had no space for it");
 
   // Only the leader knows whether the timers that were parked for space may run again.
-  const bool may_grow = context.leadership.leader() == machine.member() && context.lets_timers_grow();
+  const bool may_grow = context.leadership.leader() == machine.member() && context.allows(Growth::reserve);
   for (const Deadline& first : parked) {
     const bool is_listed_above = first.reason == kParkedWhileHeld || is_failure(first.reason) || first.owner == WorkOwner::hook;
     if (is_listed_above || !machine.work().still_waits(first, may_grow)) continue;
@@ -139,7 +139,7 @@ base::Status explain_migration(Machine& machine, UnfinishedWork& work) {
   const base::Result<std::optional<MigrationProgress>> progress = progress_of(machine, migration);
   if (!progress) return base::fail(progress.error());
   const bool waits_for_space = std::ranges::any_of(first_parked(machine.schema(), machine.tables()), [&](const Deadline& first) {
-    return first.table == machine.tables().name(migration.fill) && first.reason == kParkedWhileFull;
+    return first.table == machine.tables().name(migration.fill) && is_lack_of_space(first.reason);
   });
   const base::Result<std::string> why = work.kind() == "migration" ? why_stopped(machine, migration)
                                         : waits_for_space          ? "it waits for space"

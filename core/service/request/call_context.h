@@ -38,7 +38,6 @@ struct CallContext : node::Context {
   std::optional<rpc::Status> check_version(const Method& method) const;
   // Whether a command of this size may add to the store now.
   bool allows(Growth growth, std::size_t bytes = 0) const;
-  bool lets_timers_grow() const { return allows(Growth::reserve) && disks.has_room_for_refused_ticks(); }
   Position position() const { return {machine.members().lineage().id(), machine.applied().value()}; }
   bool has_reached(const Position& seen) const { return position().lineage == seen.lineage && position().index >= seen.index; }
   // After a read index this member has every state of its history that a client can have seen. A position without a lineage may be of any.

@@ -16,6 +16,9 @@ using sqlite::DiskRoom;
 constexpr std::array kRoomKinds = {&DiskRoom::data, &DiskRoom::rewrite, &DiskRoom::cleanup, &DiskRoom::erasure};
 // The leader asks no sooner than after so many bytes, and all the time while less than this is left.
 constexpr std::uint64_t kRoundBytesMin = 256U << 10U;
+// With less than this, it may have to refuse an entry.
+constexpr std::uint64_t kAmpleBytes = 512U << 20U;
+constexpr int kTimeoutsBetweenRounds = 5;
 
 }  // namespace
 
@@ -39,6 +42,7 @@ void ClusterRoom::on_leader(base::MemberId leader) {
   followers_.clear();
   ends_ = {};
   next_at_bytes_ = admitted_bytes_;
+  if (is_leading_) context_.world.clock.arm(timer_, context_.world.clock.now());
 }
 
 DiskRoom ClusterRoom::room() const {
@@ -53,7 +57,6 @@ DiskRoom ClusterRoom::room() const {
 
 // Others may fill a disk too, so any write leads to a round within a few election timeouts.
 void ClusterRoom::on_admitted(std::size_t bytes) {
-  constexpr int kTimeoutsBetweenRounds = 5;
   admitted_bytes_ += bytes;
   if (is_asking_ || !is_leading_) return;
   io::Clock& clock = context_.world.clock;
@@ -91,7 +94,10 @@ void ClusterRoom::on_responses(const std::vector<node::PeerResponse>& responses)
   const std::uint64_t left = ends_.data - std::min(ends_.data, admitted_bytes_);
   const bool is_known = !followers_.empty() || responses.empty();
   next_at_bytes_ = admitted_bytes_ + (is_known ? std::max(left / 4, kRoundBytesMin) : 16 * kRoundBytesMin);
-  if (left < kRoundBytesMin) context_.world.clock.arm(timer_, context_.world.clock.now() + 2 * context_.config.heartbeat_interval);
+  if (left >= kAmpleBytes) return;
+  const node::Config& config = context_.config;
+  const base::Duration pause = left < kRoundBytesMin ? 2 * config.heartbeat_interval : kTimeoutsBetweenRounds * config.election_timeout;
+  context_.world.clock.arm(timer_, context_.world.clock.now() + pause);
 }
 
 // The members that do not respond are probably down, so a quorum needs those that do.

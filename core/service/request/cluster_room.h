@@ -2,12 +2,12 @@
 //
 // A follower must store whatever its leader has admitted. If a quorum cannot, the erasures that would help are stuck behind those entries.
 // So the leader asks its followers for their room, and subtracts what it admits until their next responses. It asks again when a quarter of
-// that room is used, so a stream of writes cannot overtake its knowledge.
+// that room is used, so a stream of writes cannot overtake its knowledge. It also asks when it is elected, and every few seconds while
+// the room is small, because an operator may enlarge a disk.
 //
 // A minority without room stops no write. A follower that does not respond, such as one of release 0.6.0, does not count.
 #pragma once
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -37,14 +37,10 @@ class ClusterRoom final : public DiskGate {
 
   // It is true on a member that does not lead.
   bool have_followers_room_for(std::size_t bytes) const { return admitted_bytes_ + bytes < ends_.data; }
-  // Whether the largest tick that was refused would fit now.
-  bool has_room_for_refused_ticks() const { return room().data > refused_tick_bytes_; }
-  void forget_refused_ticks() { refused_tick_bytes_ = 0; }
 
   // DiskGate
   sqlite::DiskRoom room() const override;
   void on_admitted(std::size_t bytes) override;
-  void on_tick_refused(std::size_t bytes) override { refused_tick_bytes_ = std::max(refused_tick_bytes_, bytes); }
 
  private:
   struct Follower {
@@ -65,7 +61,6 @@ class ClusterRoom final : public DiskGate {
   std::uint64_t next_at_bytes_ = 0;   // and the one at which the next begins early
   std::map<base::MemberId, Follower> followers_;
   sqlite::DiskRoom ends_;  // of a quorum
-  std::size_t refused_tick_bytes_ = 0;
   node::PeerRound round_{context_.world, [this](const std::vector<node::PeerResponse>& responses) { on_responses(responses); }};
   io::Timer timer_{[this] { ask(); }};
 };

@@ -25,12 +25,14 @@ class Schema;
 // The reasons are stored. Any other one is `$` and the name of an index or a migration that is not complete.
 inline constexpr std::string_view kParkedWhileDisabled = "disabled";
 inline constexpr std::string_view kParkedWhileFull = "full";
+inline constexpr std::string_view kParkedForDisk = "disk";  // its changes did not fit
 inline constexpr std::string_view kParkedWhileHeld = "held";
 inline constexpr std::string_view kParkedWhileQueued = "queued";  // a hook is behind an earlier one
 inline constexpr std::string_view kParkedAfterError = "error";
 inline constexpr std::string_view kParkedAfterCrash = "crash";
 
 inline bool is_failure(std::string_view reason) { return reason == kParkedAfterError || reason == kParkedAfterCrash; }
+inline bool is_lack_of_space(std::string_view reason) { return reason == kParkedWhileFull || reason == kParkedForDisk; }
 FailureCause cause_of(std::string_view reason);
 
 // Returns the key of the deadline's row in `$deadlines` or `$parked`.

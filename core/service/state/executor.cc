@@ -23,7 +23,7 @@ constexpr std::size_t kRefusedRequestBytesMax = 16U << 10U;
 
 // The other commands change a few small rows, and an operator may need them to make space.
 bool may_change_much(const Command& command) {
-  if (command.kind == CommandKind::tick) return command.name != kTickThatParks;
+  if (command.kind == CommandKind::tick) return command.payload.empty();
   constexpr std::array kKinds = {CommandKind::call, CommandKind::outbox_result, CommandKind::edit, CommandKind::retry_work,
                                  CommandKind::set_version};
   return std::ranges::contains(kKinds, command.kind);
@@ -117,27 +117,35 @@ base::Status Executor::evaluate(const replica::Command& logged, const Command& c
 base::Result<bool> Executor::keep_if_disks_have_room(EntryContext& entry) {
   if (disk_ == nullptr || !may_change_much(entry.command) || entry.is_known || entry.reports.refused_bytes > 0) return true;
   PendingState& pending = state_.pending();
-  const bool is_tick = entry.command.kind == CommandKind::tick;
   const std::size_t unstored_bytes = entry.command.payload.size() + answer_.encoded().size();  // only the log has them
   const std::size_t needed_bytes = pending.rows().row_bytes() + unstored_bytes;
   const std::size_t own_bytes = pending.entry_bytes() + unstored_bytes;
 
   if (const sqlite::DiskRoom room = disk_->room(); needed_bytes > room.data) {
     pending.reopen_entry();
-    const base::Result<std::uint64_t> usable = usable_bytes(room, state_.schema(), pending.rows(), is_tick);
-    if (!usable) return base::fail(usable.error());
-    if (needed_bytes > *usable) {
-      pending.roll_back_entry(before_);
-      pending.header().advance(entry.command.stamp.monotonic);
-      handlers_.roll_back();
-      entry.drop_results();
-      entry.answer = Answer::error(status_of(node::ErrorId::no_space));
-      if (is_tick) disk_->on_tick_refused(own_bytes);
+    const base::Result<RoomKind> kind = usable_room(state_.schema(), pending.rows(), entry.command.kind);
+    if (!kind) return base::fail(kind.error());
+    const bool only_erases = *kind == &sqlite::DiskRoom::erasure;
+    if ((only_erases ? own_bytes : needed_bytes) > room.**kind) {
+      refuse_for_disks(entry, only_erases);
       return false;
     }
   }
   disk_->on_admitted(own_bytes);
   return true;
+}
+
+void Executor::refuse_for_disks(EntryContext& entry, bool only_erases) {
+  PendingState& pending = state_.pending();
+  pending.roll_back_entry(before_);
+  pending.header().advance(entry.command.stamp.monotonic);
+  handlers_.roll_back();
+  entry.drop_results();
+  const CommandKind kind = entry.command.kind;
+  const bool has_client = kind == CommandKind::call || kind == CommandKind::edit;
+  entry.answer = Answer::error(only_erases && has_client ? erasure_too_large() : status_of(node::ErrorId::no_space));
+  if (kind == CommandKind::set_version)
+    entry.log(lockstep::LogLevel::warn, "the service's next version waits, because the disks have no space for what its hooks write", {});
 }
 
 // A held copy keeps what its operator may want to look at.

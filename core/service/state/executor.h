@@ -52,6 +52,7 @@ class Executor {
   void erase_dropped_rows(EntryContext& entry);
   // Returns false if it has replaced the entry's outcome by a refusal.
   base::Result<bool> keep_if_disks_have_room(EntryContext& entry);
+  void refuse_for_disks(EntryContext& entry, bool only_erases);
   void finish(EntryContext& entry, base::EntryId id, std::string_view command, std::string& record);
 
   State& state_;

@@ -31,24 +31,28 @@ base::Result<bool> has_costly_response(const Schema& schema, Draft& tables) {
   return *bytes > 2 * kTaskStartBytesMax;
 }
 
-base::Result<std::uint64_t> usable_bytes(const sqlite::DiskRoom& room, const Schema& schema, Draft& tables, bool is_tick) {
-  const base::Result<Growth> growth = measure_growth(schema, tables);
-  const base::Result<bool> is_costly = growth ? has_costly_response(schema, tables) : base::fail(growth.error());
-  if (!is_costly) return base::fail(is_costly.error());
-  if (*growth != Growth::none || *is_costly) return room.data;
-
+base::Result<RoomKind> usable_room(const Schema& schema, Draft& tables, CommandKind kind) {
+  using sqlite::DiskRoom;
   const auto has_data = [&schema](TableId table) {
     return table < schema.own_table_count() && !schema.definition().tables[table].has_tasks;
   };
   const std::size_t written = tables.written_bytes(has_data);
-  if (written == 0) return room.erasure;
+  if (kind == CommandKind::set_version && written > 0 && written <= kTaskStartBytesMax) return &DiskRoom::cleanup;
+
+  const base::Result<Growth> growth = measure_growth(schema, tables);
+  const base::Result<bool> is_costly = growth ? has_costly_response(schema, tables) : base::fail(growth.error());
+  if (!is_costly) return base::fail(is_costly.error());
+  if (*growth != Growth::none || *is_costly) return &DiskRoom::data;
+
+  if (written == 0) return &DiskRoom::erasure;
   constexpr std::ptrdiff_t kProgressRowsMax = 4;
   const auto is_written = [&](const Draft::Change& change) { return change.is_put && has_data(change.table); };
+  const bool is_tick = kind == CommandKind::tick;
   if (is_tick && written <= kTaskStartBytesMax && std::ranges::count_if(tables.open_changes(), is_written) <= kProgressRowsMax)
-    return room.cleanup;
+    return &DiskRoom::cleanup;
   const base::Result<std::size_t> beyond_half = tables.added_bytes(has_data, 2);
   if (!beyond_half) return base::fail(beyond_half.error());
-  return *beyond_half == 0 ? room.cleanup : room.rewrite;
+  return *beyond_half == 0 ? &DiskRoom::cleanup : &DiskRoom::rewrite;
 }
 
 }  // namespace service

@@ -19,6 +19,7 @@
 #include <cstdint>
 
 #include "core/node/request/room.h"
+#include "core/service/command.h"
 #include "core/service/schema.h"
 #include "core/service/state/draft.h"
 
@@ -34,13 +35,13 @@ constexpr bool allows(node::Room room, Growth growth) {
   return growth == Growth::none || room == node::Room::enough || (room == node::Room::reserve && growth == Growth::reserve);
 }
 
+using RoomKind = std::uint64_t sqlite::DiskRoom::*;
+
 // The disks of the leader and of a quorum.
 class DiskGate {
  public:
   virtual sqlite::DiskRoom room() const = 0;
   virtual void on_admitted(std::size_t bytes) = 0;
-  // The changes of a tick did not fit.
-  virtual void on_tick_refused(std::size_t bytes) = 0;
 
  protected:
   ~DiskGate() = default;
@@ -51,8 +52,8 @@ class DiskGate {
 base::Result<Growth> measure_growth(const Schema& schema, Draft& tables);
 // It adds an idempotency key, or a session's response that is much larger than what it frees.
 base::Result<bool> has_costly_response(const Schema& schema, Draft& tables);
-// The part of `room` that it may use. A tick that writes only a few small rows counts as cleanup, because a purge notes its
-// progress also while it finds nothing to erase.
-base::Result<std::uint64_t> usable_bytes(const sqlite::DiskRoom& room, const Schema& schema, Draft& tables, bool is_tick);
+// The part of the disks' room that it may use. A tick that writes only a few small rows counts as cleanup, because a purge notes its
+// progress also while it finds nothing to erase. So does a version that adds little, because it may bring that purge, or a drop.
+base::Result<RoomKind> usable_room(const Schema& schema, Draft& tables, CommandKind kind);
 
 }  // namespace service

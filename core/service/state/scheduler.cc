@@ -29,6 +29,7 @@ bool Scheduler::still_waits(const Deadline& parked, bool may_grow, const EntryCo
   if (knows_drops && state_.is_dropped(parked.table)) return false;  // a tick discards it
   if (reason == kParkedWhileHeld) return holds_timers();
   if (reason == kParkedWhileFull) return !may_grow;
+  if (reason == kParkedForDisk) return true;
   if (reason == kParkedWhileDisabled) return crashes_.is_disabled(parked.table, HandlerRole::uncalled, entry);
   if (reason == kParkedWhileQueued) return pending_hook()->parked != parked;
   if (is_failure(reason)) {
@@ -47,6 +48,13 @@ std::optional<Deadline> Scheduler::next(bool may_grow, const Deadline* after, co
   if (state_.has_alarm(etcdserverpb::CORRUPT)) return std::nullopt;
   const auto waits = [&](const Deadline& parked) { return parked.owner == WorkOwner::hook || still_waits(parked, may_grow, entry); };
   return first_deadline(state_.schema(), state_.tables(), std::cref(waits), after);
+}
+
+std::optional<Deadline> Scheduler::first_parked_for_disk() const {
+  for (Deadline& first : first_parked(state_.schema(), state_.tables())) {
+    if (first.reason == kParkedForDisk && !state_.is_dropped(first.table)) return std::move(first);
+  }
+  return std::nullopt;
 }
 
 base::Duration Scheduler::cost(std::string_view table) const {
@@ -108,8 +116,8 @@ base::Status Scheduler::fire(EntryContext& entry, Deadline timer) {
     timer.reason = is_disabled ? kParkedWhileDisabled : kParkedAfterError;
   } else if (holds_timers() && timer.owner != WorkOwner::fill) {
     timer.reason = kParkedWhileHeld;
-  } else if (entry.command.name == kTickThatParks) {
-    timer.reason = kParkedWhileFull;
+  } else if (entry.command.payload == kTickThatParks) {
+    timer.reason = kParkedForDisk;
   } else {
     // Its own row has made that much space.
     const bool is_full = !entry.command.may_grow();
@@ -127,8 +135,21 @@ bool Scheduler::must_end_tick(const Deadline& next) const {
          handlers_.slow_handlers().pause_for(next.table) > base::Duration();
 }
 
+void Scheduler::unpark_for_disk(EntryContext& entry) {
+  for (std::uint64_t count = 0; count < entry.command.number; ++count) {
+    const std::optional<Deadline> parked = first_parked_for_disk();
+    if (!parked) return;
+    entry.rows.set_timer(*state_.tables().find(parked->table), parked->key, parked->at);
+    handlers_.commit(entry);
+  }
+}
+
 // Each timer is atomic by itself.
 base::Status Scheduler::tick(EntryContext& entry) {
+  if (entry.command.payload == kTickThatUnparks) {
+    unpark_for_disk(entry);
+    return {};
+  }
   const Schema& schema = state_.schema();
   const lockstep::Time now = state_.header().now;
   const bool may_cut = entry.place == RunPlace::before_log;

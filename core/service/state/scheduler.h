@@ -47,6 +47,7 @@ class Scheduler {
   bool holds_timers() const { return (state_.header().is_held && !state_.header().holds_only_outboxes) || is_founding(); }
   // Whether the reason of parked work still holds. `entry` is the one that is being evaluated, if any.
   bool still_waits(const Deadline& parked, bool may_grow, const EntryContext* entry = nullptr) const;
+  std::optional<Deadline> first_parked_for_disk() const;
   // The work that a tick would run first, or that behind `after`. nullopt if all is parked, or if an alarm keeps it from running.
   std::optional<Deadline> next(bool may_grow, const Deadline* after = nullptr, const EntryContext* entry = nullptr) const;
   // The time that the table's timers have taken lately, each. Until one has fired on this member, it is a whole share of a turn.
@@ -69,6 +70,7 @@ class Scheduler {
 
  private:
   bool is_founding() const { return !state_.is_founded() && (state_.earlier() == nullptr || state_.earlier()->keeps_work()); }
+  void unpark_for_disk(EntryContext& entry);
   bool must_end_tick(const Deadline& next) const;
   base::Status fire(EntryContext& entry, Deadline timer);
   base::Result<std::string> attempt(EntryContext& entry, const Work& work, std::optional<std::size_t> allowed_bytes,

@@ -103,6 +103,7 @@ void BulkRun::on_applied(std::uint32_t member, const ::service::Machine& machine
   if (!machine.tables().dead_rows().is_empty()) counts_["runs_with_dead_rows"] = 1;
   const std::pair state(machine.tables().row_count(), machine.state_hash());
   const auto& first = states_.try_emplace(machine.applied(), state).first->second;
+  if (machine.applied() == states_.rbegin()->first) has_tasks_ = machine.tables().size(*machine.tables().find("tasks")) > 0;
   if (first == state) return;
   fail("member " + member_name(member) + " has " + std::to_string(state.first) + " rows after entry " + base::to_text(machine.applied()) +
        (first.first == state.first ? ", but another hash than before" : ", but there were " + std::to_string(first.first)));

@@ -33,6 +33,8 @@ class BulkRun : public SystemUnderTest {
   void fail(const std::string& message);
   // The run must get beyond this stage before its end. Empty: it has finished.
   void set_stage(std::string stage) { stage_ = std::move(stage); }
+  // As of the newest entry that a member has applied.
+  bool has_tasks() const { return has_tasks_; }
   // Restarts all members with the service's version 2.
   void upgrade();
 
@@ -68,6 +70,7 @@ class BulkRun : public SystemUnderTest {
   Machines* machines_ = nullptr;
   std::string stage_ = "the run has not begun";
   bool is_upgraded_ = false;
+  bool has_tasks_ = false;
   std::map<base::LogIndex, std::pair<std::uint64_t, base::Hash128>> states_;  // the count of rows, and the hash
   Counts counts_;
 };

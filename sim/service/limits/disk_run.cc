@@ -1,12 +1,14 @@
 // Defines make_disk_run() (bulk_run.h). A client fills small disks, keeps writing in every way, and then purges most rows.
 //
 // The promises: no store ever lacks space for what was admitted, reads and erasures always work, and after the purge writes work again.
+// Some runs enlarge the disks instead, after which all tasks must end, and a large write must work.
 // All sizes are a sixty-fourth of a daemon's, so the disks stand for those of 200 to 400 MiB.
 #include <algorithm>
 #include <array>
 #include <chrono>
 #include <deque>
 #include <functional>
+#include <map>
 
 #include "core/base/mark.h"
 #include "sim/addresses.h"
@@ -21,9 +23,23 @@ namespace {
 // The run's choices, for BulkRun::draw().
 enum DiskChoice : std::uint8_t { kCapacity, kHasLargerDisk, kRowSizeClass, kRowSize, kUpgrade, kPurge, kFirstPressure };
 
+class DiskRun final : public BulkRun {
+ public:
+  using BulkRun::BulkRun;
+
+  void enlarge_disks();
+
+ private:
+  std::unique_ptr<io::sim::Program> start_client(io::sim::Node& node, std::uint32_t client) override;
+  BulkOptions prepare(io::sim::Node& node, std::uint32_t member, ::service::Options& options) override;
+  void on_reached(std::uint32_t member, base::Mark mark) override;
+
+  std::map<std::uint32_t, io::sim::Node*> nodes_;
+};
+
 class DiskClient final : public io::sim::Program {
  public:
-  DiskClient(io::sim::Node& node, BulkRun& run, std::vector<io::Address> members)
+  DiskClient(io::sim::Node& node, DiskRun& run, std::vector<io::Address> members)
       : run_(run),
         alarms_(node.world().clock),
         caller_(node.world(), {std::move(members), run.plan().faults_until, {}, "limits-server", "limits-next-server"},
@@ -105,12 +121,26 @@ class DiskClient final : public io::sim::Program {
   void purge() {
     enter("it does not erase rows");
     jobs_ = {{Job::Kind::scan, 0, 10}};
-    const std::uint64_t way = run_.draw(kPurge, 3);
+    const std::uint64_t way = run_.draw(kPurge, 4);
+    if (way == 3) return enlarge();
     if (way == 0) jobs_.push_back({Job::Kind::purge_task, 0, batch_});
     for (std::uint64_t first = 1; way == 1 && first < 5; ++first) jobs_.push_back({Job::Kind::erase, first, row_count_ / 5 + 1, 5});
     for (std::uint64_t first = 0; way == 2 && first < row_count_; first += 5 * batch_)
       jobs_.push_back({Job::Kind::erase, first, 4 * batch_});
     go_on_purging();
+  }
+
+  void enlarge() {
+    enter("its tasks do not end on larger disks");
+    run_.enlarge_disks();
+    batch_ *= 20;
+    await_tasks();
+  }
+
+  void await_tasks() {
+    if (run_.has_tasks()) return alarms_.after(std::chrono::milliseconds(500), [this] { await_tasks(); });
+    enter("it takes no large write on larger disks");
+    refill();
   }
 
   void go_on_purging() {
@@ -132,7 +162,7 @@ class DiskClient final : public io::sim::Program {
     });
   }
 
-  BulkRun& run_;
+  DiskRun& run_;
   Alarms alarms_;
   Caller caller_;
   std::string stage_;
@@ -146,37 +176,36 @@ class DiskClient final : public io::sim::Program {
   bool has_upgraded_ = false;
 };
 
-class DiskRun final : public BulkRun {
- public:
-  using BulkRun::BulkRun;
+void DiskRun::enlarge_disks() {
+  for (const auto& [member, node] : nodes_) node->disk_faults().capacity_bytes = 64U << 20U;
+}
 
- private:
-  std::unique_ptr<io::sim::Program> start_client(io::sim::Node& node, std::uint32_t /*client*/) override {
-    std::vector<io::Address> members;
-    members.reserve(plan().members);
-    for (std::uint32_t member = 0; member < plan().members; ++member) members.push_back(client_address(member));
-    return std::make_unique<DiskClient>(node, *this, std::move(members));
-  }
+std::unique_ptr<io::sim::Program> DiskRun::start_client(io::sim::Node& node, std::uint32_t /*client*/) {
+  std::vector<io::Address> members;
+  members.reserve(plan().members);
+  for (std::uint32_t member = 0; member < plan().members; ++member) members.push_back(client_address(member));
+  return std::make_unique<DiskClient>(node, *this, std::move(members));
+}
 
-  // If one disk is larger, its member must not admit more than the others can store.
-  BulkOptions prepare(io::sim::Node& node, std::uint32_t member, ::service::Options& options) override {
-    constexpr std::uint64_t kCapacityMin = 3200U << 10U;
-    const bool is_larger = plan().members > 1 && member == draw(kHasLargerDisk, 2 * std::uint64_t{plan().members});
+// If one disk is larger, its member must not admit more than the others can store.
+BulkOptions DiskRun::prepare(io::sim::Node& node, std::uint32_t member, ::service::Options& options) {
+  constexpr std::uint64_t kCapacityMin = 3200U << 10U;
+  const bool is_larger = plan().members > 1 && member == draw(kHasLargerDisk, 2 * std::uint64_t{plan().members});
+  if (nodes_.try_emplace(member, &node).second)
     node.disk_faults().capacity_bytes = (kCapacityMin + draw(kCapacity, kCapacityMin)) * (is_larger ? 2 : 1);
 
-    node::Tuning& tuning = options.tuning;
-    for (std::uint64_t* const limit :
-         {&tuning.kept_bytes_max, &tuning.unmaterialised_bytes_max, &tuning.store_wal_bytes_max, &tuning.store_batch_bytes,
-          &tuning.store_batch_rows, &tuning.store_vacuum_pages, &tuning.store_volume_bytes})
-      *limit /= 64;
-    const std::uint64_t upgrade = is_upgraded() ? 1 + draw(kUpgrade, 3) : 0;
-    return {.rewrites = (upgrade & 1U) != 0, .drops = (upgrade & 2U) != 0};
-  }
+  node::Tuning& tuning = options.tuning;
+  for (std::uint64_t* const limit :
+       {&tuning.kept_bytes_max, &tuning.unmaterialised_bytes_max, &tuning.store_wal_bytes_max, &tuning.store_batch_bytes,
+        &tuning.store_batch_rows, &tuning.store_vacuum_pages, &tuning.store_volume_bytes})
+    *limit /= 64;
+  const std::uint64_t upgrade = is_upgraded() ? 1 + draw(kUpgrade, 3) : 0;
+  return {.rewrites = (upgrade & 1U) != 0, .drops = (upgrade & 2U) != 0};
+}
 
-  void on_reached(std::uint32_t member, base::Mark mark) override {
-    if (mark == base::Mark::store_without_space) fail("the store of member " + member_name(member) + " has no space for what was admitted");
-  }
-};
+void DiskRun::on_reached(std::uint32_t member, base::Mark mark) {
+  if (mark == base::Mark::store_without_space) fail("the store of member " + member_name(member) + " has no space for what was admitted");
+}
 
 }  // namespace
 

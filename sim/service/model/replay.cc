@@ -349,6 +349,7 @@ Replay::Fate Replay::call(const ::service::Command& command) {
 }
 
 void Replay::tick(const ::service::Command& command) {
+  if (command.payload == "unpark") return unpark_for_disk(command.number);
   const bool may_grow = command.name.empty();
   while (effect_.fired.size() < command.number && !timers_.empty() && !has_alarm(etcdserverpb::CORRUPT)) {
     const auto due_at = [&](const Timer& one) { return still_waits(one, may_grow) ? lockstep::Time::max() : one.deadline; };
@@ -358,26 +359,26 @@ void Replay::tick(const ::service::Command& command) {
     effect_.fired.push_back(timer);
     ++reference_.moment.index;  // removing a timer counts as one write, and its handler as another
     if (timer.table == "$key_timer") on_key_timer();
-    else if (timer.table != kSessionTimers) fire(timer, command.name);
+    else if (timer.table != kSessionTimers) fire(timer, command);
     else if (const Session& session = sessions_.at(timer.key); session.used_at + session.timeout > now()) set_session_timer(timer.key);
     else close_session(timer.key);
     ++reference_.moment.index;
   }
 }
 
-void Replay::fire(const Timer& timer, std::string_view tick) {
+void Replay::fire(const Timer& timer, const ::service::Command& tick) {
   if (dropped_.contains(timer.table) && dropped_[timer.table].erase(timer.key) > 0) return set_timer(timer.table, timer.key, std::nullopt);
   const bool fills_index = timer.table.starts_with('$');
   if (holds_work() && !fills_index) return park(timer, "held");
-  if (tick == "park") {
+  if (tick.payload == "park") {
     if (!may_fill_disks_) effect_.problem = "parks a timer, although the disks have space";
-    return park(timer, "full");
+    return park(timer, "disk");
   }
   if (!fills_index && !begun_.contains({timer.table, timer.key})) effect_.has_other_work = true;
   if (has_crashed(timer.table, ::service::id_of({timer.deadline, timer.table, timer.key}))) return park(timer, "crash");
   if (is_refused(timer.table, Role::uncalled, 0)) return park(timer, "disabled");
   const std::int64_t own_bytes = std::ssize(timer.key) + std::ssize(encode(timer.deadline));
-  if (!tick.empty() && reference_.trial(timer.table, timer.key).added_bytes > own_bytes) return park(timer, "full");
+  if (!tick.name.empty() && reference_.trial(timer.table, timer.key).added_bytes > own_bytes) return park(timer, "full");
 
   const Execution execution = reference_.fire(timer.table, timer.key);
   if (execution.waits_for) return park(timer, *execution.waits_for);

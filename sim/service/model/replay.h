@@ -36,6 +36,8 @@ class Replay {
     lockstep::Duration duration{};
     lockstep::Time deadline;
     std::string waits_for = {};  // not empty: it is parked
+
+    bool lacks_space() const { return waits_for == "full" || waits_for == "disk"; }
   };
   using Timers = std::map<std::pair<std::string, std::string>, Timer>;  // by table and key
 
@@ -185,7 +187,8 @@ class Replay {
   bool takes_effect(std::string_view bytes, const ::service::Command& command);
   void count_crash(const ::service::CrashCommand& command, Role role, std::uint64_t request);
   void change_without_handler(const Changes& changes);
-  void fire(const Timer& timer, std::string_view tick);
+  void fire(const Timer& timer, const ::service::Command& tick);
+  void unpark_for_disk(std::uint64_t count);
   void record_effects(const Changes& changes);
   void set_timer(const std::string& table, const std::string& key, std::optional<lockstep::Time> deadline);
   void open_session(std::uint64_t id, std::string_view owner, lockstep::Duration timeout);

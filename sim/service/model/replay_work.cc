@@ -1,5 +1,6 @@
 // The part of the replay (replay.h) that parks work which waits or has failed.
 #include <algorithm>
+#include <ranges>
 #include <tuple>
 #include <utility>
 
@@ -31,7 +32,7 @@ bool Replay::has_failed_work(const std::string& handler) const {
 }
 
 bool Replay::has_timer_without_space() const {
-  return std::any_of(timers_.begin(), timers_.end(), [](const auto& timer) { return timer.second.waits_for == "full"; });
+  return std::any_of(timers_.begin(), timers_.end(), [](const auto& timer) { return timer.second.lacks_space(); });
 }
 
 bool Replay::still_waits(const Timer& timer, bool may_grow) const {
@@ -40,9 +41,22 @@ bool Replay::still_waits(const Timer& timer, bool may_grow) const {
   if (has_failed(timer.waits_for)) return !timer.table.starts_with('$') || crashes_.contains(timer.table);
   if (timer.waits_for == "held") return holds_work();
   if (timer.waits_for == "full") return !may_grow;
+  if (timer.waits_for == "disk") return true;
   if (timer.waits_for == "disabled") return is_refused(timer.table, Role::uncalled, 0);
   if (dropped_.contains(timer.waits_for + ".state")) return false;
   return !find_row(reference_.tables(), timer.waits_for + ".state", "complete");
+}
+
+void Replay::unpark_for_disk(std::uint64_t count) {
+  std::vector<Timer> parked;
+  for (const auto& [name, timer] : timers_) {
+    if (timer.waits_for == "disk" && !dropped_.contains(timer.table)) parked.push_back(timer);
+  }
+  std::ranges::sort(parked, {}, [](const Timer& one) { return std::tie(one.table, one.deadline, one.key); });
+  for (const Timer& timer : parked | std::views::take(count)) {
+    set_timer(timer.table, timer.key, timer.deadline);
+    ++reference_.moment.index;
+  }
 }
 
 void Replay::park(Timer timer, std::string reason) {

@@ -269,7 +269,7 @@ bool ServiceOracle::waits_for_space(std::uint32_t client) {
   const Call& call = open->second.call;
   if (call.rejection || call.method->since > replay_.version()) return false;
   const auto fill = replay_.timers().find({reference_.trial(call).waits_for.value_or("") + ".fill", ""});
-  return fill != replay_.timers().end() && fill->second.waits_for == "full";
+  return fill != replay_.timers().end() && fill->second.lacks_space();
 }
 
 void ServiceOracle::note_reference(OpenCall& open, base::Duration now) {
