@@ -86,7 +86,7 @@ TEST_CASE("a task that was refused goes on with less space than new data needs")
 TEST_CASE("a leader knows its followers' disks from its election on, and notices that they have grown") {
   TightCluster cluster(3);
   const std::size_t leader = cluster.leader();
-  for (const std::size_t offset : {1, 2}) cluster.leave_free((leader + offset) % 3, 21);
+  for (const std::size_t offset : {1, 2}) cluster.leave_free((leader + offset) % 3, 13);
   cluster.settle();
   for (int i = 0; i == 0 || cluster.leader() != leader; ++i) {
     REQUIRE(i < 30);

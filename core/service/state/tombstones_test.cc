@@ -150,7 +150,7 @@ TEST_CASE("a member that gets dead rows in a snapshot has the same state, and fr
   for (int i = 0; i < 60; ++i) cluster.put(leader, row("key", std::string(3000, 'x')));
   cluster.sim.run_for(500ms);
   cluster.start();
-  REQUIRE(cluster[absent].has_logged("snapshot from the leader"));
+  REQUIRE(cluster[absent].has_logged("applied snapshot"));
   CHECK_GT(cluster.dead_rows(absent), 0);
   CHECK_EQ(cluster.rows_of(absent, "old"), 0);
   cluster.wait_while(absent, "lockstep_service_dead_rows");
