@@ -22,6 +22,7 @@
 #include "core/service/state/header.h"
 #include "core/service/state/idempotency_keys.h"
 #include "core/service/state/row_format.h"
+#include "core/service/state/tombstones.h"
 #include "lockstep/encoding.h"
 #include "lockstep/migration.h"
 #include "property_tests/compat/formats/golden.h"
@@ -303,14 +304,16 @@ TEST_CASE("entries with an outcome, and the crash record of a write, are those o
   header.level = 23;
 
   Pieces pieces("docs/formats/service.md, feature level 23");
-  pieces.add("call", encoded({call, 0xb1d, 1000, 1, false, {}, conditions, response.encoded(), changes}));
-  pieces.add("error", encoded({call, 0xb1d, 1001, 1, false, {}, {}, service::Answer::error({rpc::StatusCode::not_found, "no"}).encoded()}));
-  pieces.add("wait", encoded({call, 0xb1d, 1002, 1, false, {}, {}, service::Answer::wait().encoded()}));
+  pieces.add("call", encoded({call, 0xb1d, 1000, 1, false, false, {}, conditions, response.encoded(), changes}));
+  pieces.add("error",
+             encoded({call, 0xb1d, 1001, 1, false, false, {}, {}, service::Answer::error({rpc::StatusCode::not_found, "no"}).encoded()}));
+  pieces.add("wait", encoded({call, 0xb1d, 1002, 1, false, false, {}, {}, service::Answer::wait().encoded()}));
   pieces.add("set_version", encoded({service::encode({CommandKind::set_version, 0, 2, "jobs.Queue"}),
                                      0xb1d,
                                      1003,
                                      3,
                                      true,
+                                     false,
                                      encode(header),
                                      {},
                                      service::Answer().encoded()}));
@@ -318,6 +321,13 @@ TEST_CASE("entries with an outcome, and the crash record of a write, are those o
   pieces.add("record", service::path_of({{}, 0xabc, role, service::CrashRecord::kNoPromise, 5, base::hash64("Put")}).data());
   // Sessions store it.
   pieces.add("refusal", service::request_crashed().message);
+  const std::string drop = service::encode({CommandKind::erase_dropped, 0, 0, "mails"});
+  pieces.add("drop", encoded({drop, 0xb1d, 1006, 0, false, true, {}, {}, service::Answer().encoded()}));
+  pieces.add("dropped", service::table_tombstone("mails", false));
+  pieces.add("dropped_timers", service::table_tombstone("mails", true));
+  pieces.add("erased", service::rows_tombstone(std::array<std::uint64_t, 3>{5, 6, 300}));
+  pieces.add("park", service::encode({CommandKind::tick, 0xb1d, 1, {}, service::kTickThatParks}));
+  pieces.add("unpark", service::encode({CommandKind::tick, 0xb1d, 1, {}, service::kTickThatUnparks}));
   check_golden("service-level-23.txt", pieces.text());
 
   auto golden = Pieces::read(read_golden("service-level-23.txt"));
