@@ -14,6 +14,7 @@
 #include "io/sim/node.h"
 #include "sim/plan/plan.h"
 #include "sim/service/limits/bulk_service.h"
+#include "sim/service/model/workload.h"
 #include "sim/system_under_test.h"
 #include "sim/verdict.h"
 

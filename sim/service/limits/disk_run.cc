@@ -21,7 +21,13 @@ namespace sim::service::inline lockstep_internal {
 namespace {
 
 // The run's choices, for BulkRun::draw().
-enum DiskChoice : std::uint8_t { kCapacity, kHasLargerDisk, kRowSizeClass, kRowSize, kUpgrade, kPurge, kFirstPressure };
+constexpr std::uint64_t kCapacity = 0;
+constexpr std::uint64_t kHasLargerDisk = 1;
+constexpr std::uint64_t kRowSizeClass = 2;
+constexpr std::uint64_t kRowSize = 3;
+constexpr std::uint64_t kUpgrade = 4;
+constexpr std::uint64_t kPurge = 5;
+constexpr std::uint64_t kFirstPressure = 6;
 
 class DiskRun final : public BulkRun {
  public:

@@ -15,7 +15,10 @@ namespace sim::service::inline lockstep_internal {
 namespace {
 
 // The run's choices, for BulkRun::draw().
-enum MemoryChoice : std::uint8_t { kScannedRowSize, kAwaitedRows, kKeyPrefix, kResponseSize };
+constexpr std::uint64_t kScannedRowSize = 0;
+constexpr std::uint64_t kAwaitedRows = 1;
+constexpr std::uint64_t kKeyPrefix = 2;
+constexpr std::uint64_t kResponseSize = 3;
 
 constexpr std::size_t kCacheBytes = 128U << 10U;  // each of the four
 constexpr std::size_t kHeldCallBytes = 1U << 20U;

@@ -16,7 +16,11 @@ namespace sim::service::inline lockstep_internal {
 namespace {
 
 // The run's choices, for BulkRun::draw().
-enum WakeChoice : std::uint8_t { kSharedPrefix, kTakerCount, kTakesTokens, kFirstWaiter, kFirstWrite = 128 };
+constexpr std::uint64_t kSharedPrefix = 0;
+constexpr std::uint64_t kTakerCount = 1;
+constexpr std::uint64_t kTakesTokens = 2;
+constexpr std::uint64_t kFirstWaiter = 3;
+constexpr std::uint64_t kFirstWrite = 128;
 
 constexpr std::uint64_t kWakeRows = 3000;
 constexpr std::uint64_t kWaiterCount = 30;
