@@ -156,7 +156,7 @@ TEST_CASE("packs that lose their rows give their pages back") {
 }
 
 TEST_CASE("repacking closes the gaps that deletions have left, also across crashes") {
-  for (const std::size_t value_size : {10, 400, 1500}) {
+  for (const std::size_t value_size : {10U, 400U, 1500U}) {
     CAPTURE(value_size);
     BackendOptions options = appending_options();
     options.appends_rows = true;

@@ -86,7 +86,7 @@ TEST_CASE("a task that was refused goes on with less space than new data needs")
 TEST_CASE("a leader knows its followers' disks from its election on, and notices that they have grown") {
   TightCluster cluster(3);
   const std::size_t leader = cluster.leader();
-  for (const std::size_t offset : {1, 2}) cluster.leave_free((leader + offset) % 3, 13);
+  for (const std::size_t offset : {1U, 2U}) cluster.leave_free((leader + offset) % 3, 13);
   cluster.settle();
   for (int i = 0; i == 0 || cluster.leader() != leader; ++i) {
     REQUIRE(i < 30);
@@ -97,7 +97,7 @@ TEST_CASE("a leader knows its followers' disks from its election on, and notices
   const std::string large = "put large " + std::string(1'400'000, 'x');
   REQUIRE(cluster.write(leader, large).starts_with("RESOURCE_EXHAUSTED"));
 
-  for (const std::size_t offset : {1, 2}) cluster.leave_free((leader + offset) % 3, 500);
+  for (const std::size_t offset : {1U, 2U}) cluster.leave_free((leader + offset) % 3, 500);
   for (int seconds = 0; !cluster.write(leader, large).empty(); cluster.sim.run_for(1s)) REQUIRE(++seconds < 15);
 }
 

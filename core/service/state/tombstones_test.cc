@@ -76,8 +76,8 @@ struct DoomedCluster : FeaturesCluster {
   double dead_rows(std::size_t member) { return metric(member, "lockstep_service_dead_rows"); }
 };
 
-std::size_t doomed_values_in(const std::string& backup) {
-  std::size_t count = 0;
+int doomed_values_in(const std::string& backup) {
+  int count = 0;
   for (std::size_t at = backup.find("a doomed value"); at != std::string::npos; at = backup.find("a doomed value", at + 1)) ++count;
   return count;
 }
@@ -93,7 +93,7 @@ TEST_CASE("a tombstone kills only earlier rows") {
   CHECK_FALSE(passes(300, rows_tombstone(std::array<std::uint64_t, 2>{4, 200})));
   CHECK_FALSE(passes(9, encode_row({"old", "key", "value"})));
   CHECK(passes(11, encode_row({"old", "key", "value"})));
-  for (const std::uint64_t id : {3, 4, 199, 200}) CHECK_EQ(passes(id, encode_row({"other", "key", "value"})), id % 2 == 1);
+  for (const std::uint64_t id : {3U, 4U, 199U, 200U}) CHECK_EQ(passes(id, encode_row({"other", "key", "value"})), id % 2 == 1);
 }
 
 TEST_CASE("dead rows return neither after a restart nor in a backup, and their space becomes free") {
