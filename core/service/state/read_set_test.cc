@@ -65,8 +65,8 @@ TEST_CASE("a read set of many rows has few ranges") {
   ReadSet set(kUsualLimits);
   for (int i = 0; i < 5000; ++i) set.add_row(static_cast<TableId>(i % 2), std::to_string(i) + std::string(1000, '.'));
   const std::string encoded = set.encode();
-  CHECK_LE(ReadSet::decode(encoded).size(), kUsualLimits.read_ranges_max);
-  CHECK_LE(encoded.size(), kUsualLimits.read_ranges_max * (2 * kUsualLimits.wake_key_bytes_max + 16));
+  CHECK_LE(ReadSet::decode(encoded).size(), 64);
+  CHECK_LE(encoded.size(), 20'000);
   for (int i = 0; i < 5000; i += 37) CHECK(covers(encoded, static_cast<TableId>(i % 2), std::to_string(i) + std::string(1000, '.')));
   CHECK_FALSE(covers(encoded, 2, "1"));
 }
