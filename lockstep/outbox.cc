@@ -42,7 +42,7 @@ std::string RawOutbox::add_encoded(const std::string& request) {
   std::string key;
   for (int shift = 60; shift >= 0; shift -= 4) key.push_back("0123456789abcdef"[(at.effects->origin >> shift) & 15U]);
   key += "-" + std::to_string(row.first) + "-" + std::to_string(row.second);
-  rows().put(id_, encode(row), encode(OutboxRowValue(key, request)));
+  put_row(encode(row), encode(OutboxRowValue(key, request)));
   return key;
 }
 

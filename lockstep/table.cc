@@ -68,6 +68,13 @@ bool RawTable::erase_row(std::string_view key) {
   return all.erase(id_, key);
 }
 
+bool RawTable::set_timer(std::string_view key, std::optional<Time> deadline) {
+  Rows& all = rows();
+  const bool was_set = all.set_timer(id_, key, deadline);
+  if (deadline && all.is_too_large) leave_handler();
+  return was_set;
+}
+
 void RawTable::on_undecodable() const {
   rows().on_undecodable(id_);
   if (definition_.reads_may_throw) leave_handler();

@@ -60,6 +60,8 @@ class RawTable {
   std::optional<std::string_view> get_row(std::string_view key) const;
   void put_row(std::string_view key, std::string_view value);
   bool erase_row(std::string_view key);
+  // nullopt cancels the timer. Returns whether it was set before.
+  bool set_timer(std::string_view key, std::optional<Time> deadline);
 
   template <typename T>
   void put_value(std::string_view key, const T& value) {
@@ -229,9 +231,9 @@ class Timers final : public detail::Ordered<Key, Time> {
   // Returns the deadline of the key's timer, or nullopt if the timer is not set.
   std::optional<Time> get(const Key& key) const { return this->template value_at<Time>(detail::encode(key)); }
   // Sets a timer for the key, and replaces any earlier timer of that key.
-  void set(const Key& key, Time deadline) { this->rows().set_timer(this->id_, detail::encode(key), deadline); }
+  void set(const Key& key, Time deadline) { this->set_timer(detail::encode(key), deadline); }
   // Cancels the key's timer. Returns false if the timer was not set, or has fired.
-  bool cancel(const Key& key) { return this->rows().set_timer(this->id_, detail::encode(key), std::nullopt); }
+  bool cancel(const Key& key) { return this->set_timer(detail::encode(key), std::nullopt); }
 };
 
 // A set of keys for which long work is under way, such as deleting a directory. The leader runs the handler again and
@@ -261,10 +263,10 @@ class Tasks final : public detail::Ordered<Key, void> {
   // start() and cancel() return false if they changed nothing. A task that has failed starts again.
   bool start(const Key& key) {
     if (this->contains(key) && !this->rows().has_failed(this->id_, detail::encode(key))) return false;
-    this->rows().set_timer(this->id_, detail::encode(key), this->writer().now);
+    this->set_timer(detail::encode(key), this->writer().now);
     return true;
   }
-  bool cancel(const Key& key) { return this->rows().set_timer(this->id_, detail::encode(key), std::nullopt); }
+  bool cancel(const Key& key) { return this->set_timer(detail::encode(key), std::nullopt); }
 };
 
 }  // namespace lockstep

@@ -176,13 +176,33 @@ TEST_CASE("a handler that never stops writing fails when its changes have used t
   ScriptCluster cluster(1);
   cluster[0].options.config.memory_limit_bytes = 0;
   cluster[0].options.limits.entry_memory_bytes_max = 100'000;
-  cluster.set_custom([](Script& script, lockstep::Write& /*at*/) -> std::string {
-    for (std::int64_t i = 0;; ++i) script.pairs.insert({"", i});
+  cluster.set_custom([](Script& script, lockstep::Write& at) -> std::string {
+    const bool sets_timers = script.rows.contains("timers");
+    for (std::int64_t i = 0;; ++i) {
+      if (sets_timers) script.timers.set(std::to_string(i), at.now);
+      else script.pairs.insert({"", i});
+    }
   });
   cluster.start();
   CHECK_EQ(cluster.write(0, "put a 1 custom"), rpc::to_text(changes_lack_memory(100'000)));
+  CHECK_EQ(cluster.write(0, "put timers 1 custom"), rpc::to_text(changes_lack_memory(100'000)));
   CHECK_EQ(cluster.write(0, "put b 2"), "");
   CHECK_EQ(cluster.read(0), "b=2 ");
+}
+
+TEST_CASE("a timer with the largest time never fires, and holds up no other") {
+  ScriptCluster cluster(1);
+  cluster.set_custom([](Script& script, lockstep::Write& /*at*/) {
+    script.timers.set("never", lockstep::Time::max());
+    return "";
+  });
+  cluster.start();
+  REQUIRE_EQ(cluster.write(0, "custom timer soon 100"), "");
+  cluster.sim.run_for(10s);
+  cluster[0].crash();
+  cluster.start();
+  cluster.sim.run_for(10s);
+  CHECK_EQ(cluster.read(0), "soon=! ");
 }
 
 TEST_CASE("on five members, a slow handler costs each member at most one election") {
