@@ -39,6 +39,21 @@ base::Result<std::optional<RowView>> RowCursor::next(ValueReader& values) {
   return std::optional(*row);
 }
 
+base::Result<std::optional<RowView>> RowCursor::next_head() {
+  const base::Result<Place> place = advance();
+  if (!place) return base::fail(place.error());
+  if (*place == Place::end) return std::optional<RowView>();
+  const bool is_reference = *place == Place::single_row && has_reference(bucket_, select_);
+  base::Result<RowView> row = *place == Place::pack ? pack_.next() : row_view(bucket_, select_);
+  if (!row) return base::fail(row.error());
+  if (is_reference) {
+    const base::Result<BulkReference> reference = parse_reference(*row);
+    if (!reference) return base::fail(reference.error());
+    row->value = reference->head;
+  }
+  return std::optional(*row);
+}
+
 base::Result<std::optional<RowSize>> RowCursor::next_size() {
   const base::Result<Place> place = advance();
   if (!place) return base::fail(place.error());

@@ -19,8 +19,10 @@ class RowCursor {
   static base::Result<RowCursor> open(Connection& connection, Bucket bucket);
   static base::Result<RowCursor> open_sizes(Connection& connection, Bucket bucket);
 
-  // Both return nullopt after the last row. A view lives until the next call.
+  // These return nullopt after the last row. A view lives until the next call.
   base::Result<std::optional<RowView>> next(ValueReader& values);
+  // Reads no volume: such a row's value ends where its bulk would begin.
+  base::Result<std::optional<RowView>> next_head();
   base::Result<std::optional<RowSize>> next_size();
 
  private:

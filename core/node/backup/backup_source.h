@@ -20,7 +20,7 @@ class BackupSource {
   virtual base::Result<bool> measure_some(sqlite::Rows& rows, std::size_t bytes) = 0;
   // Returns the size without the checksum. A backup's size is a multiple of kChecksumAlignment (sha256.h).
   virtual std::uint64_t size() const = 0;
-  // Appends about `bytes` bytes of the file to `out`. Returns false if these were the last. Requires: it is measured.
+  // Appends at most about `bytes` bytes of the file to `out`, and perhaps none. Returns false if these were the last. Requires: it is measured.
   virtual base::Result<bool> write_some(sqlite::Rows& rows, std::size_t bytes, std::string& out) = 0;
   // The SHA-256 of the file, which follows it (backup reference §1). Requires: it is written.
   virtual std::string checksum() const = 0;

@@ -10,7 +10,7 @@ StoreSnapshot::StoreSnapshot(base::EntryId applied, const base::Hash128& state) 
 
 base::Result<bool> StoreSnapshot::measure_some(sqlite::Rows& rows, std::size_t bytes) {
   std::string encoded;
-  for (const std::uint64_t end = size_ + bytes; size_ < end; size_ += encoded.size()) {
+  for (std::size_t read_bytes = 0; read_bytes < bytes; read_bytes += encoded.size()) {
     const base::Result<std::optional<sqlite::RowView>> row = next(rows);
     if (!row) return base::fail(row.error());
     encoded.clear();
@@ -22,6 +22,8 @@ base::Result<bool> StoreSnapshot::measure_some(sqlite::Rows& rows, std::size_t b
       return false;
     }
     sqlite::append_row(encoded, **row);
+    if (!passes_(**row)) continue;
+    size_ += encoded.size();
     header_.rows.add(hash(**row));
     ++row_count_;
   }
@@ -31,14 +33,15 @@ base::Result<bool> StoreSnapshot::measure_some(sqlite::Rows& rows, std::size_t b
 base::Result<bool> StoreSnapshot::write_some(sqlite::Rows& rows, std::size_t bytes, std::string& out) {
   const std::size_t begin = out.size();
   if (!std::exchange(has_written_header_, true)) sqlite::append_header(out, header_);
-  while (out.size() - begin < bytes) {
+  for (std::size_t skipped_bytes = 0; out.size() - begin + skipped_bytes < bytes;) {
     const base::Result<std::optional<sqlite::RowView>> row = next(rows);
     if (!row) return base::fail(row.error());
     if (!*row) {
       sqlite::append_end(out, row_count_);
       return false;
     }
-    sqlite::append_row(out, **row);
+    if (passes_(**row)) sqlite::append_row(out, **row);
+    else skipped_bytes += (*row)->value.size();
   }
   return true;
 }

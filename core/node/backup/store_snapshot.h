@@ -3,8 +3,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/node/backup/backup_source.h"
@@ -17,8 +19,10 @@ class StoreSnapshot final : public BackupSource {
  public:
   // All rows, with the store's state hash.
   StoreSnapshot(base::EntryId applied, const base::Hash128& state);
-  // The snapshot contains only `buckets`, which are in ascending order. The state hash is that of their rows.
-  StoreSnapshot(base::EntryId applied, std::vector<sqlite::Bucket> buckets) : buckets_(std::move(buckets)), header_{applied, {}, {}} {}
+  // Only the rows of `buckets` that pass the filter. The buckets are in ascending order. The state hash is that of these rows.
+  using Filter = std::function<bool(const sqlite::RowView& row)>;
+  StoreSnapshot(base::EntryId applied, std::vector<sqlite::Bucket> buckets, Filter passes)
+      : buckets_(std::move(buckets)), passes_(std::move(passes)), header_{applied, {}, {}} {}
 
   base::Result<bool> measure_some(sqlite::Rows& rows, std::size_t bytes) override;
   std::uint64_t size() const override { return size_; }
@@ -32,6 +36,7 @@ class StoreSnapshot final : public BackupSource {
   base::Result<std::optional<sqlite::RowView>> next(sqlite::Rows& rows);
 
   std::vector<sqlite::Bucket> buckets_;
+  Filter passes_ = [](const sqlite::RowView& /*row*/) { return true; };
   sqlite::SnapshotHeader header_;
   bool has_state_ = false;
   bool has_written_header_ = false;

@@ -1,5 +1,6 @@
 #include "core/service/backup/backup.h"
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -14,37 +15,13 @@ namespace service::inline lockstep_internal {
 
 namespace {
 
-// Shows the rows that pass the tombstones.
-class LiveRows final : public sqlite::Rows {
- public:
-  LiveRows(sqlite::Rows& rows, Tombstones& tombstones) : rows_(rows), tombstones_(tombstones) {}
-
-  base::Status begin(sqlite::Bucket bucket) override { return rows_.begin(bucket); }
-  base::Result<std::optional<sqlite::RowView>> next() override {
-    for (;;) {
-      base::Result<std::optional<sqlite::RowView>> row = rows_.next();
-      if (!row || !*row || tombstones_.passes(**row)) return row;
-    }
-  }
-  base::Status verify() override { return rows_.verify(); }
-
- private:
-  // A size does not show whether its row is dead.
-  base::Status begin_sizes(sqlite::Bucket /*bucket*/) override { return base::fail(base::Code::invalid, "a backup needs whole rows"); }
-  base::Result<std::optional<sqlite::RowSize>> next_size() override { return std::nullopt; }
-
-  sqlite::Rows& rows_;
-  Tombstones& tombstones_;
-};
-
 class ServiceBackup final : public node::BackupSource {
  public:
   ServiceBackup(base::EntryId applied, std::uint32_t version) : applied_(applied), version_(version) { begin_measuring(); }
 
   // A first pass that finds a tombstone has counted its dead rows.
   base::Result<bool> measure_some(sqlite::Rows& rows, std::size_t bytes) override {
-    LiveRows live(rows, tombstones_);
-    base::Result<bool> has_more = snapshot_->measure_some(live, bytes);
+    base::Result<bool> has_more = snapshot_->measure_some(rows, bytes);
     if (!has_more || *has_more || tombstones_.is_empty() || std::exchange(knows_tombstones_, true)) return has_more;
     begin_measuring();
     return true;
@@ -63,8 +40,7 @@ class ServiceBackup final : public node::BackupSource {
       writer.u32(version_);
       writer.u64(snapshot_->size());
     }
-    LiveRows live(rows, tombstones_);
-    base::Result<bool> has_more = snapshot_->write_some(live, bytes, out);
+    base::Result<bool> has_more = snapshot_->write_some(rows, bytes, out);
     if (!has_more) return has_more;
     if (!*has_more) out.resize(begin + size() - written_);
     written_ += out.size() - begin;
@@ -77,7 +53,9 @@ class ServiceBackup final : public node::BackupSource {
   std::size_t bytes() const override { return 0; }
 
  private:
-  void begin_measuring() { snapshot_.emplace(applied_, std::vector{sqlite::Bucket::key, Header::kBucket}); }
+  void begin_measuring() {
+    snapshot_.emplace(applied_, std::vector{sqlite::Bucket::key, Header::kBucket}, std::bind_front(&Tombstones::passes, &tombstones_));
+  }
 
   const base::EntryId applied_;
   const std::uint32_t version_;

@@ -73,6 +73,18 @@ base::Status read_bucket(sqlite::Connection& connection, sqlite::ValueReader& va
   }
 }
 
+base::Result<service::Tombstones> read_tombstones(sqlite::Connection& connection) {
+  base::Result<sqlite::RowCursor> rows = sqlite::RowCursor::open(connection, sqlite::Bucket::key);
+  if (!rows) return base::fail(rows.error());
+  service::Tombstones tombstones;
+  for (;;) {
+    const base::Result<std::optional<sqlite::RowView>> row = rows->next_head();
+    if (!row) return base::fail(row.error());
+    if (!*row) return tombstones;
+    tombstones.passes(**row);
+  }
+}
+
 // Returns the store's applied index. As at a start, the rows must match their hash, which finds a page that has missed a write.
 base::Result<base::LogIndex> read_store(io::Disk& disk, const base::StoreMark& mark, node::RowConsumer& consumer) {
   constexpr std::uint64_t kStoreCacheBytes = 1U << 20U;
@@ -91,18 +103,14 @@ base::Result<base::LogIndex> read_store(io::Disk& disk, const base::StoreMark& m
   if (!meta) return base::fail(meta.error());
   if (meta->applied.index < mark.applied) return base::fail(base::Code::damaged, store.directory() + " has lost changes that were durable");
 
-  sqlite::ValueReader values(store, sqlite::ReadsIn::job);
-  service::Tombstones tombstones;
-  const base::Status searched = read_bucket(*connection, values, sqlite::Bucket::key, [&](const sqlite::RowView& row) {
-    tombstones.passes(row);
-    return base::Status();
-  });
-  if (!searched) return base::fail(searched.error());
+  base::Result<service::Tombstones> tombstones = read_tombstones(*connection);
+  if (!tombstones) return base::fail(tombstones.error());
 
+  sqlite::ValueReader values(store, sqlite::ReadsIn::job);
   base::Hash128 sum;
   const auto take = [&](const sqlite::RowView& row) {
     sum.add(hash(row));
-    return tombstones.passes(row) ? consumer.take(row) : base::Status();
+    return tombstones->passes(row) ? consumer.take(row) : base::Status();
   };
   for (int bucket = 0; bucket < sqlite::kBucketCount; ++bucket) {
     const base::Status read = read_bucket(*connection, values, static_cast<sqlite::Bucket>(bucket), take);
