@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "core/service/protocol.h"
 #include "core/service/testing/test_script.h"
 
 namespace service::testing {
@@ -81,6 +82,38 @@ TEST_CASE("a task that was refused goes on with less space than new data needs")
     cluster.sim.run_for(7s);
   }
   CHECK(cluster.write(0, "put new row").starts_with("RESOURCE_EXHAUSTED"));
+}
+
+TEST_CASE("an erasure whose entry does not fit on the disk is refused with its own advice") {
+  TightCluster cluster(1);
+  const std::string key(300'000, 'k');
+  std::string erasures;
+  for (const char last : std::string("abcd")) {
+    REQUIRE_EQ(cluster.write(0, "put " + key + last + " value"), "");
+    erasures += " erase " + key + last;
+  }
+  cluster.leave_free(0, 6);
+  cluster.settle();
+  CHECK_EQ(cluster.write(0, erasures), rpc::to_text(erasure_too_large()));
+  CHECK_EQ(cluster.write(0, "take " + key + "a"), "value");
+}
+
+TEST_CASE("a version whose hook does not fit on the disk says so, and comes when there is space") {
+  struct NextScript : Script {
+    NextScript() : Script(2) { on_version(2, &NextScript::add_row); }
+    void add_row(lockstep::Write& /*at*/) { rows.put("large", std::string(20U << 20U, '!')); }
+  };
+  TightCluster cluster(1);
+  cluster.leave_free(0, 40);
+  cluster[0].crash();
+  cluster[0].make_service = [] { return std::make_unique<NextScript>(); };
+  cluster.start();
+  cluster.wait_until([&] { return cluster[0].has_logged("next version waits, because the disks have no space"); });
+  CHECK_EQ(cluster.write(0, "version"), "1");
+
+  cluster.leave_free(0, 500);
+  cluster.sim.run_for(15s);
+  CHECK_EQ(cluster.write(0, "version"), "2");
 }
 
 TEST_CASE("a leader knows its followers' disks from its election on, and notices that they have grown") {

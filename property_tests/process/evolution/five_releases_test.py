@@ -14,6 +14,7 @@ from pathlib import Path
 
 import grpc
 
+from property_tests.process.archive.archive_rig import Archiver, requests_of
 from property_tests.process.evolution.profiles_cluster import LOCKSTEP, ProfilesCluster, Row, run, wait_until
 from property_tests.support.forms import slow
 
@@ -50,8 +51,8 @@ class Load(threading.Thread):
 
 
 class ReleasesTest(unittest.TestCase):
-    def start(self, size: int) -> ProfilesCluster:
-        cluster: ProfilesCluster = self.enterContext(ProfilesCluster(self.enterContext(tempfile.TemporaryDirectory()), size))
+    def start(self, size: int, *flags: str) -> ProfilesCluster:
+        cluster: ProfilesCluster = self.enterContext(ProfilesCluster(self.enterContext(tempfile.TemporaryDirectory()), size, *flags))
         cluster.wait_until_ready()
         wait_until(lambda: 'code' not in cluster.call('Load', position=1000, value='first'), 'the first rows')
         return cluster
@@ -116,6 +117,19 @@ class ReleasesTest(unittest.TestCase):
         cluster.finalize()
         cluster.wait_for_version(5)
         self.assertEqual((cluster.rows('people'), cluster.call('Get', count=999)['value']), (1000, 'first'))
+
+    def test_the_archive_lists_a_drop_as_one_change(self) -> None:
+        cluster = self.start(1, '--enable-log-api')
+        archiver = self.enterContext(Archiver(LOCKSTEP, cluster.folder / 'archive', cluster.admin_endpoints))
+        archiver.catch_up()
+        cluster.deploy('4')
+        cluster.finalize()
+        cluster.wait_for_version(4)
+        wait_until(lambda: cluster.rows('users') == 0, 'the drop')
+        archiver.finish()
+        requests = requests_of(cluster.program, archiver.directory, '--changes')
+        changes = [change for request in requests for change in request['changes'] or [] if change['table'] == 'users']
+        self.assertEqual(changes, [{'table': 'users', 'drop': True}])
 
     def test_schema_and_check_compare_a_build_without_starting_it(self) -> None:
         cluster = self.start(1)

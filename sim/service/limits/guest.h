@@ -2,11 +2,13 @@
 #pragma once
 
 #include <chrono>
-#include <deque>
+#include <cstddef>
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "core/service/local/local_port.h"
 #include "io/sim/node.h"
@@ -17,27 +19,33 @@ namespace sim::service::inline lockstep_internal {
 
 class Guest : public io::sim::Program, private rpc::ChannelListener {
  public:
-  Guest(const io::World& world, ::service::LocalPort& port) : alarms_(world.clock), channel_(port.connect(*this)) {}
+  Guest(const io::World& world, ::service::LocalPort& port) : alarms_(world.clock), memory_(port.memory()), channel_(port.connect(*this)) {}
 
  protected:
-  struct Call final : rpc::ClientCall {
+  struct Call : rpc::ClientCall {
+    Call() = default;
+    Call(const Call&) = delete;
+    Call& operator=(const Call&) = delete;
+    virtual ~Call() = default;
+
     void on_message(std::string_view /*message*/) override {}
     void on_status(const rpc::Status& end) override { status = end.code; }
+
     std::optional<rpc::StatusCode> status;
   };
 
   // The call lives as long as the guest.
   const Call& begin(std::string_view path, const Job& job) {
-    channel_->unary(path, job.request(), {}, calls_.emplace_back());
-    return calls_.back();
+    Call& call = *calls_.emplace_back(std::make_unique<Call>());
+    channel_->unary(path, job.request(), {}, call);
+    return call;
   }
-  // The guest reads none of the stream's messages.
   void open_unread_stream(const Job& job) {
-    channel_->stream(kBulkStreamPath, job.request(), {}, calls_.emplace_back());
-    channel_->pause_receiving(calls_.back(), true);
+    channel_->stream(kBulkStreamPath, job.request(), {}, *calls_.emplace_back(std::make_unique<UnreadStream>(*this)));
   }
+  std::size_t unread_bytes() const { return unread_bytes_; }
   void cancel_calls() {
-    for (Call& call : calls_) channel_->cancel(call);
+    for (const std::unique_ptr<Call>& call : calls_) channel_->cancel(*call);
   }
   // Calls `then` soon after the condition holds.
   void when(std::function<bool()> holds, std::function<void()> then) {
@@ -51,10 +59,31 @@ class Guest : public io::sim::Program, private rpc::ChannelListener {
   Alarms alarms_;
 
  private:
+  // Like the stream of an embedded program, it keeps a message until the program reads that, reports it, and pauses meanwhile.
+  class UnreadStream final : public Call {
+   public:
+    explicit UnreadStream(Guest& guest) : guest_(guest) {}
+    ~UnreadStream() override { guest_.memory_.change(io::MemoryUse::streams, reported_bytes_, 0); }
+
+   private:
+    void on_message(std::string_view message) override {
+      unread_ += message;
+      guest_.unread_bytes_ += message.size();
+      guest_.memory_.change(io::MemoryUse::streams, reported_bytes_, unread_.size());
+      guest_.channel_->pause_receiving(*this, true);
+    }
+
+    Guest& guest_;
+    std::string unread_;
+    std::size_t reported_bytes_ = 0;
+  };
+
   void on_connected() override {}
   void on_disconnected(const base::Error& /*why*/) override {}
 
-  std::deque<Call> calls_;
+  io::MemoryLedger& memory_;
+  std::size_t unread_bytes_ = 0;
+  std::vector<std::unique_ptr<Call>> calls_;
   const std::unique_ptr<::service::MemberChannel> channel_;  // it cancels the calls first
 };
 

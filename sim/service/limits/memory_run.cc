@@ -85,7 +85,7 @@ class MemoryGuest final : public Guest {
       for (std::uint64_t i = 0; i < kWantedBytes / size; ++i) open_unread_stream({Job::Kind::respond, i, 0, 1, size});
       alarms_.after(std::chrono::seconds(1), [this] {
         check_->end(run_);
-        run_.set_stage("");
+        run_.set_stage(unread_bytes() > 0 ? "" : "no stream has received a message");
       });
     });
   }
