@@ -44,7 +44,7 @@ class KeyMap {
   }
   // Returns whether the key existed.
   bool erase(std::string_view key);
-  // Erases the first few keys, and shows each with its value. That is several times faster than erase(). Requires: it is not empty.
+  // Erases the first few keys, and shows each with its value. Unlike erase(), it searches nothing. Requires: it is not empty.
   void take_some(const std::function<void(std::string_view key, std::string_view value)>& visit);
 
  private:

@@ -17,6 +17,7 @@
 #include "core/node/parse.h"
 #include "core/node/server/options.h"
 #include "storage/mvcc/record.h"
+#include "storage/mvcc/store_options.h"
 
 namespace etcd::inline lockstep_internal {
 
@@ -129,8 +130,7 @@ base::Result<wal::State> convert_source(io::Disk& disk, io::Random& random, cons
       log.entries.push_back(
           {{term.next(), log.last().index.next()}, base::EntryKind::command, std::make_shared<const std::string>(std::move(command))});
     }
-    sqlite::BackendOptions options = node::store_options(config.tuning);
-    options.bulk_of = mvcc::bulk_of;
+    const sqlite::BackendOptions options = mvcc::for_records(node::store_options(config.tuning));
     base::Status written = node::write_store(disk, random, rows, digest.totals(), options, log.start.last_dropped, timeouts);
     // The same rows were readable before, so the fault is the disk's. The next start compares the database with the others again.
     if (!written && (written.error().code == base::Code::damaged || written.error().code == base::Code::invalid))

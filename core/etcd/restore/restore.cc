@@ -1,5 +1,5 @@
 #include "core/etcd/restore/restore.h"
-#include "storage/mvcc/record.h"
+#include "storage/mvcc/store_options.h"
 
 namespace etcd::inline lockstep_internal {
 
@@ -25,8 +25,7 @@ base::Status check_restorable(const BackupFile& file) {
 base::Result<RestoredRows> restore_member(io::Disk& disk, io::Random& random, const BackupFile& file, const RestorePlan& plan,
                                           node::RestoreTimeouts& patience) {
   RestoredRows restored;
-  node::RestoreTarget target{plan.ids, plan.store, plan.log};
-  target.store.bulk_of = mvcc::bulk_of;
+  const node::RestoreTarget target{plan.ids, mvcc::for_records(plan.store), plan.log};
   const base::Status done = node::restore_rows(disk, random, rows_of(file, plan.revision_bump, restored), target, patience);
   if (!done) return base::fail(done.error());
   return restored;

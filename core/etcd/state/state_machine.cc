@@ -7,12 +7,13 @@
 #include "core/etcd/state/apply_command.h"
 #include "core/etcd/state/change_log.h"
 #include "core/etcd/state/range_scan.h"
+#include "storage/mvcc/store_options.h"
 
 namespace etcd::inline lockstep_internal {
 
 StateMachine::StateMachine(const io::World& world, sqlite::BackendOptions options, CompactionPace pace, node::Level understood,
                            std::uint64_t slice_steps_max, const Limits& limits)
-    : node::Machine(world, std::move(options), mvcc::bulk_of),
+    : node::Machine(world, mvcc::for_records(std::move(options))),
       pace_(pace),
       understood_(understood),
       slice_steps_max_(slice_steps_max),

@@ -12,20 +12,8 @@
 
 namespace node::inline lockstep_internal {
 
-namespace {
-
-sqlite::BackendOptions with_bulk_of(sqlite::BackendOptions options, sqlite::BackendOptions::BulkOf bulk_of) {
-  options.bulk_of = bulk_of;
-  return options;
-}
-
-}  // namespace
-
-Machine::Machine(const io::World& world, sqlite::BackendOptions options, sqlite::BackendOptions::BulkOf bulk_of)
-    : world_(world),
-      options_(with_bulk_of(std::move(options), bulk_of)),
-      stores_(world_, options_, *this, *this),
-      queue_(world.workers.open_queue("store")) {}
+Machine::Machine(const io::World& world, sqlite::BackendOptions options)
+    : world_(world), options_(std::move(options)), stores_(world_, options_, *this, *this), queue_(world.workers.open_queue("store")) {}
 
 void Machine::set_identity(base::ClusterId cluster, base::MemberId member) {
   ASSERT(member != base::MemberId::none);

@@ -39,7 +39,7 @@ class CommitWait : public base::ListNode<CommitWait> {
 class Machine : public replica::StateMachine, protected sqlite::BackendListener, protected StoreSwitchListener {
  public:
   // Requires when destroyed: !is_open(), close() has completed, or the member crashed.
-  Machine(const io::World& world, sqlite::BackendOptions options, sqlite::BackendOptions::BulkOf bulk_of);
+  Machine(const io::World& world, sqlite::BackendOptions options);
 
   const sqlite::BackendOptions& store_options() const { return options_; }
 

@@ -18,7 +18,7 @@ namespace service::inline lockstep_internal {
 
 Machine::Machine(const io::World& world, sqlite::BackendOptions options, const Schema& schema, node::Level understood,
                  std::string_view build, const Limits& limits, base::Duration election_timeout)
-    : node::Machine(world, for_table_rows(std::move(options)), bulk_of),
+    : node::Machine(world, for_table_rows(std::move(options))),
       state_(schema, stores_, limits),
       declared_hash_(state_.declared_schema().hash()),
       first_format_hash_(in_format(state_.declared_schema(), SchemaFormat::first).hash()),

@@ -7,6 +7,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/varint.h"
+#include "lockstep/scan.h"
 
 namespace service::inline lockstep_internal {
 
@@ -15,14 +16,6 @@ namespace {
 // A wake key begins with the table's ID. The conditions count as the last table that has a successor.
 constexpr std::size_t kTableIdBytes = 2;
 constexpr TableId kConditionTable = 0xfffe;
-
-// Returns the first key that is above all keys with the first `size` bytes of this one.
-std::string after_prefix(std::string_view key, std::size_t size) {
-  std::string after(key.substr(0, size));
-  after.resize(after.find_last_not_of('\xff') + 1);  // no table has an ID of only such bytes
-  ++after.back();
-  return after;
-}
 
 }  // namespace
 
@@ -95,7 +88,8 @@ void ReadSet::make_coarse() {
   join(true);
   for (Range& range : ranges_) {
     if (range.first.size() > size_max) range.first = range.first.substr(0, size_max);
-    if (range.end.size() > size_max + 1) range.end = after_prefix(range.end, size_max);
+    // No table has an ID of only 0xff bytes, so the prefix has an end.
+    if (range.end.size() > size_max + 1) range.end = *lockstep::detail::KeyRange::with_prefix(range.end.substr(0, size_max)).end;
   }
   weight_ = ranges_.size();
 }

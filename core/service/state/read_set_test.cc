@@ -39,19 +39,18 @@ TEST_CASE("a read set covers the keys that were read") {
     CAPTURE(seed);
     std::uint64_t draws = 0;
     const auto draw = [&](std::size_t limit) { return base::mix64(seed, ++draws) % limit; };
-    const std::size_t key_count = keys.size();
     ReadSet set(kUsualLimits);
     std::vector<Read> reads(draw(6));
     for (Read& read : reads) {
       read.table = draw(3);
-      read.first = keys[draw(key_count)];
+      read.first = keys[draw(keys.size())];
       const bool is_row = draw(2) == 0;
-      if (is_row || draw(3) > 0) read.end = is_row ? read.first + '\0' : keys[draw(key_count)];
+      if (is_row || draw(3) > 0) read.end = is_row ? read.first + '\0' : keys[draw(keys.size())];
       is_row ? set.add_row(read.table, read.first) : set.add_range(read.table, read.first, read.end);
     }
     const std::string encoded = set.encode();
     const std::string coarse = ReadSet::coarsen(encoded, kUsualLimits);
-    for (std::size_t i = 0; i < 3 * key_count; ++i) {
+    for (std::size_t i = 0; i < 3 * keys.size(); ++i) {
       const std::string& key = keys[i / 3];
       const auto has_key = [&](const Read& read) { return read.table == i % 3 && read.first <= key && (!read.end || key < *read.end); };
       const bool was_read = std::any_of(reads.begin(), reads.end(), has_key);

@@ -41,10 +41,8 @@ std::optional<RowParts> decode_row(std::string_view row) {
 
 bool is_table_row(const sqlite::RowView& row) { return row.id != 0 && row.main == 0 && row.sub == 0 && decode_row(row.value); }
 
-std::string_view bulk_of(std::string_view row) { return decode_row(row).value_or(RowParts()).value; }
-
 sqlite::BackendOptions for_table_rows(sqlite::BackendOptions options) {
-  options.bulk_of = bulk_of;
+  options.bulk_of = [](std::string_view row) { return decode_row(row).value_or(RowParts()).value; };
   options.appends_rows = true;
   return options;
 }

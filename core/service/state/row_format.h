@@ -25,8 +25,6 @@ void encode_row(const RowParts& parts, std::span<char> row);
 std::optional<RowParts> decode_row(std::string_view row);
 // Whether a row of the bucket `key` has the form of a table's row.
 bool is_table_row(const sqlite::RowView& row);
-// The value in such a row, for sqlite::BackendOptions.
-std::string_view bulk_of(std::string_view row);
 // Returns the options for a store with such rows.
 sqlite::BackendOptions for_table_rows(sqlite::BackendOptions options);
 

@@ -266,6 +266,7 @@ void Tables::delete_obsolete_rows() {
 
 // It leaves the rows that the store will never see.
 void Tables::kill_obsolete_rows(std::uint64_t tombstone) {
+  backend_.budget().pay(io::Work::key_seen, obsolete_.size());
   std::ranges::sort(obsolete_);
   const auto end = std::ranges::partition_point(obsolete_, [this](std::uint64_t id) { return !backend_.is_in_open_batch(id); });
   const std::span<const std::uint64_t> stored(obsolete_.begin(), end);

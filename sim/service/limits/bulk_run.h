@@ -26,8 +26,6 @@ class BulkRun : public SystemUnderTest {
   BulkRun(const Plan& plan, Findings& findings) : plan_(plan), findings_(findings) {}
 
   const Plan& plan() const { return plan_; }
-  // A size of the plan, or 0.
-  std::uint64_t size(const char* name) const { return plan_.sizes.contains(name) ? plan_.sizes.at(name) : 0; }
   // The number `ordinal` of the run's random choices. It is below `limit`.
   std::uint64_t draw(std::uint64_t ordinal, std::uint64_t limit) const { return base::mix64(plan_.seed, ordinal) % limit; }
   void count(const std::string& name) { ++counts_[name]; }

@@ -51,10 +51,10 @@
 
 namespace sim::service::inline lockstep_internal {
 
-// Every `now` is the true time.
 // Whether the plan has a fault that leaves a disk without space.
 bool may_fill_disks(const Plan& plan);
 
+// Every `now` is the true time.
 class ServiceOracle {
  public:
   static constexpr std::string_view kLinearizability = "linearizability";
