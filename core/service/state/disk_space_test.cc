@@ -13,7 +13,7 @@ namespace {
 
 // The step `custom` starts the tasks that the row `tasks` names: `l` adds a large row, `s` a small one, and `p` notes its progress.
 struct ScriptWithSizes : Script {
-  ScriptWithSizes() {
+  explicit ScriptWithSizes(std::uint32_t version = 1) : Script(version) {
     custom = [this](Script& /*script*/, lockstep::Write& /*at*/) {
       for (const char name : rows.get("tasks").value_or("")) tasks.start({name});
       return "";
@@ -99,8 +99,8 @@ TEST_CASE("an erasure whose entry does not fit on the disk is refused with its o
 }
 
 TEST_CASE("a version whose hook does not fit on the disk says so, and comes when there is space") {
-  struct NextScript : Script {
-    NextScript() : Script(2) { on_version(2, &NextScript::add_row); }
+  struct NextScript : ScriptWithSizes {
+    NextScript() : ScriptWithSizes(2) { on_version(2, &NextScript::add_row); }
     void add_row(lockstep::Write& /*at*/) { rows.put("large", std::string(20U << 20U, '!')); }
   };
   TightCluster cluster(1);

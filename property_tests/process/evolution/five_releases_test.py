@@ -120,7 +120,7 @@ class ReleasesTest(unittest.TestCase):
 
     def test_the_archive_lists_a_drop_as_one_change(self) -> None:
         cluster = self.start(1, '--enable-log-api')
-        archiver = self.enterContext(Archiver(LOCKSTEP, cluster.folder / 'archive', cluster.admin_endpoints))
+        archiver = self.enterContext(Archiver(str(LOCKSTEP), cluster.folder / 'archive', cluster.admin_endpoints))
         archiver.catch_up()
         cluster.deploy('4')
         cluster.finalize()

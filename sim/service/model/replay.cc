@@ -66,6 +66,7 @@ void Replay::begin_history(std::uint32_t level, std::uint64_t used_index) {
   is_held_ = true;
   holds_only_outboxes_ = false;
   used_index_ = used_index;
+  may_fill_disks_ = false;
   is_founded_ = false;
   is_restored_ = true;
   entry_ = {};

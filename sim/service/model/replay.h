@@ -198,7 +198,7 @@ class Replay {
 
   const Definition& definition_;
   Reference& reference_;
-  const bool may_fill_disks_;
+  bool may_fill_disks_;
   base::EntryId entry_;                      // the newest
   Effect effect_;                            // the effect of `entry_`
   std::optional<base::Instant> last_stamp_;  // in its term
