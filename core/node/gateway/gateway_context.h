@@ -5,6 +5,7 @@
 
 #include "core/base/mark.h"
 #include "core/node/gateway/json_input.h"
+#include "core/node/gateway/json_types.h"
 #include "core/node/request/context.h"
 #include "core/node/request/slice_queue.h"
 #include "core/rpc/server.h"
@@ -27,6 +28,7 @@ struct GatewayContext {
   const GatewayStyle style;
   SliceQueue slices{service.loop};  // for conversions on the loop, in both directions
   LargeJsonQueue large_inputs{service.machine.off_loop()};
+  JsonTypes types{style.is_standard ? JsonStyle::standard : JsonStyle::etcd};
 
   // Notes the refusal, and returns its status.
   rpc::Status refuse_for_memory(io::MemoryLedger& memory) const {

@@ -8,6 +8,7 @@
 
 #include "core/base/assert.h"
 #include "core/node/gateway/json_reader.h"
+#include "core/node/gateway/json_string.h"
 #include "core/node/gateway/json_syntax.h"
 #include "core/node/gateway/json_writer.h"
 
@@ -57,9 +58,9 @@ base::Result<std::string> from_json(const Descriptor& type, std::string_view jso
 }
 
 std::string to_json(const Descriptor& type, std::string_view message) {
-  const std::string parts[] = {std::string(message)};
+  JsonTypes types(JsonStyle::etcd);
   std::string out;
-  JsonWriter(type, parts).write(out, SIZE_MAX);
+  JsonWriter(types, type, message).write(out, SIZE_MAX);
   return out;
 }
 

@@ -1,6 +1,4 @@
-// core/node/gateway/json_form.h: finds the field of a serialized message that has no form in JSON.
-//
-// Protobuf's printer does not say which field it has failed at, and silently omits the bytes of a proto2 string that are not UTF-8.
+// core/node/gateway/json_form.h: the rules of protobuf's JSON mapping that its reader and its writer share.
 #pragma once
 
 #include <string>
@@ -10,11 +8,7 @@
 
 namespace node::inline lockstep_internal {
 
-// Returns an empty string if there is no such field, and otherwise a reason such as "its field owner.name is not UTF-8". It also applies
-// the limits of core/api/nesting.h.
-std::string fault_in_json_form(const google::protobuf::Descriptor& type, std::string_view message);
-
-// The reason for a message that exceeds those limits.
+// The reason for a message that exceeds the limits of core/api/nesting.h.
 std::string too_deep_for_json();
 
 // Returns the type that an Any's URL names, or null if this program lacks it.

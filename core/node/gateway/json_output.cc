@@ -1,14 +1,13 @@
 #include "core/node/gateway/json_output.h"
 
 #include <algorithm>
-#include <memory>
+#include <span>
 #include <utility>
 
 #include "core/base/assert.h"
 #include "core/base/release.h"
 #include "core/node/gateway/gateway_response.h"
 #include "core/node/gateway/json.h"
-#include "core/node/gateway/standard_json.h"
 #include "io/slice.h"
 #include "io/work_list.h"
 
@@ -19,31 +18,13 @@ constexpr std::size_t kUnreadJsonBytesMax = 256U << 10U;  // less when memory is
 
 }  // namespace
 
-class JsonOutput::Conversion final : public WorkerTask {
- public:
-  Conversion(JsonOutput& output, std::string message) : output_(&output), type_(*output.type_), message_(std::move(message)) {}
-  void run() override { json_ = to_standard_json(type_, message_); }
-  void finished() override {
-    if (output_ == nullptr) return;
-    output_->conversion_ = nullptr;
-    output_->schedule();
-    output_->send_standard(std::move(json_));
-  }
-  void forget() { output_ = nullptr; }
-
- private:
-  JsonOutput* output_;
-  const google::protobuf::Descriptor& type_;  // the descriptor of a generated message
-  const std::string message_;
-  base::Result<std::string> json_;
-};
-
 void JsonOutput::start(rpc::HttpCall& call, const google::protobuf::MethodDescriptor& method) {
   ASSERT(call_ == nullptr);
   call_ = &call;
   type_ = method.output_type();
   is_stream_ = method.server_streaming();
-  suffix_ = !is_stream_ ? "" : call.delimits_parts() ? "}" : "}\n";
+  if (is_stream_) suffix_ = call.delimits_parts() ? "}" : "}\n";
+  else suffix_ = context_.style.is_standard ? "\n" : "";
   has_begun_ = waits_for_client_ = wants_drained_ = wants_headers_ = false;
   headers_.clear();
 }
@@ -78,18 +59,18 @@ void JsonOutput::want_drained() {
 void JsonOutput::stop() {
   call_ = nullptr;
   Sliced::unlink();
-  forget_conversion();
   writer_.reset();
   measurer_.reset();
   base::release(piece_);
   for (std::vector<std::string>& parts : messages_) context_.service.machine.off_loop().free(parts);
   messages_.clear();
   backlog_ = {};
+  counted_piece_bytes_ = 0;
   status_.reset();
 }
 
 void JsonOutput::schedule() {
-  if (!waits_for_client_ && conversion_ == nullptr && !is_linked()) context_.slices.add(*this);
+  if (!waits_for_client_ && !is_linked()) context_.slices.add(*this);
 }
 
 void JsonOutput::wait_for_client() {
@@ -108,7 +89,7 @@ void JsonOutput::run_slice() {
     if (slice.is_over()) return schedule();
     if (has_begun_ && call_->queued_bytes() > std::min(kUnreadJsonBytesMax, call_->memory().stream_bytes_max())) return wait_for_client();
     step();
-    if (call_ == nullptr || conversion_ != nullptr) return;
+    if (call_ == nullptr) return;
   }
   if (status_) return end();
   if (wants_headers_) begin_response(200);
@@ -119,68 +100,62 @@ void JsonOutput::run_slice() {
 }
 
 void JsonOutput::step() {
-  if (context_.style.is_standard) return convert_standard();
-  io::Budget& budget = context_.service.loop.budget();
+  constexpr std::size_t kUnmeasuredPiecesMax = 32;  // measuring doubles the work
+  if (measurer_) return measure();
   const std::size_t piece_bytes = context_.service.tuning.json_piece_bytes;
-  if (measurer_) {
-    budget.pay(io::Work::piece_parsed, std::max<std::size_t>(piece_bytes / 1024, 1));
-    measured_bytes_ += measurer_->measure(piece_bytes);
-    if (!measurer_->is_done()) return;
-    measurer_.reset();
-    begin_response(200);
-    call_->begin_part(piece_.size() + measured_bytes_ + suffix_.size());
-    return send_piece();
-  }
-  const bool is_first = !writer_;
-  if (is_first) begin_message();
+  if (!writer_) begin_message();
+  const std::size_t size_before = piece_.size();
   writer_->write(piece_, piece_bytes);
-  budget.pay(io::Work::piece_parsed, 1 + piece_.size() / 1024);
-  if (is_first && !writer_->is_done()) {
-    measurer_ = writer_;
-  } else if (is_first && !is_stream_) {
-    respond(gateway_answer(std::move(piece_)));
+  context_.service.loop.budget().pay(io::Work::piece_parsed, 1 + (writer_->is_done() ? piece_.size() - size_before : piece_bytes) / 1024);
+  if (!writer_->fault().empty()) return refuse_message(std::string(writer_->fault()));
+
+  if (!is_measured_ && !writer_->is_done()) {
+    const std::size_t unmeasured_bytes_max = std::min(kUnmeasuredPiecesMax * piece_bytes, call_->memory().stream_bytes_max());
+    if (!context_.style.is_standard || piece_.size() >= unmeasured_bytes_max) measurer_ = writer_;
+    if (context_.style.is_standard) count_piece();
+  } else if (!is_measured_ && !is_stream_) {
+    respond(gateway_answer(std::move(piece_.append(suffix_))));
   } else {
     begin_response(200);
     send_piece();
   }
 }
 
-void JsonOutput::convert_standard() {
-  std::string message;
-  for (const std::string& part : messages_.front()) message += part;
-  if (message.size() <= kStandardJsonOnLoopBytes) {
-    context_.service.loop.budget().pay(io::Work::piece_parsed, 1 + message.size() / 64);
-    return send_standard(to_standard_json(*type_, message));
-  }
-  auto conversion = std::make_unique<Conversion>(*this, std::move(message));
-  conversion_ = conversion.get();
-  context_.service.machine.off_loop().run(std::move(conversion));
+void JsonOutput::measure() {
+  const std::size_t piece_bytes = context_.service.tuning.json_piece_bytes;
+  context_.service.loop.budget().pay(io::Work::piece_parsed, std::max<std::size_t>(piece_bytes / 1024, 1));
+  measured_bytes_ += measurer_->measure(piece_bytes);
+  if (!measurer_->is_done()) return;
+  const std::string fault = measurer_->fault();
+  measurer_.reset();
+  if (!fault.empty()) return refuse_message(fault);
+
+  is_measured_ = true;
+  begin_response(200);
+  call_->begin_part(piece_.size() + measured_bytes_ + suffix_.size());
+  send_piece();
 }
 
-void JsonOutput::send_standard(base::Result<std::string> json) {
-  if (json && !is_stream_) return respond(gateway_answer(std::move(*json)));
-  if (json) {
-    if (json->ends_with('\n')) json->pop_back();  // each message is one line
-    begin_response(200);
-    call_->send(R"({"result":)" + *json + suffix_);
-  } else {
-    // A client that took this for a failure of its write would repeat the write with a new idempotency key.
-    const std::string outcome =
-        is_stream_ ? "" : "the call has succeeded, so if it is a write, it was applied and must not be repeated; but ";
-    status_ = context_.style.own_error(
-        rpc::StatusCode::internal,
-        outcome + "the " + std::string(type_->full_name()) + " cannot be written as JSON: " + json.error().detail + "; read it with gRPC");
-  }
+void JsonOutput::refuse_message(const std::string& fault) {
+  // A client that took this for a failure of its write would repeat the write with a new idempotency key.
+  const std::string outcome =
+      is_stream_ ? "" : "the call has succeeded, so if it is a write, it was applied and must not be repeated; but ";
+  status_ = context_.style.own_error(rpc::StatusCode::internal, outcome + "the " + std::string(type_->full_name()) +
+                                                                    " cannot be written as JSON: " + fault + "; read it with gRPC");
+  writer_.reset();
+  base::release(piece_);
+  count_piece();
   // The stream must not continue after a message that is missing.
-  do {
+  for (; !messages_.empty(); messages_.pop_front()) {
     freed_parts_ = 0;
     free_parts(messages_.front().size());
-    messages_.pop_front();
-  } while (!json && !messages_.empty());
+  }
 }
 
-void JsonOutput::forget_conversion() {
-  if (conversion_ != nullptr) std::exchange(conversion_, nullptr)->forget();
+void JsonOutput::count_piece() {
+  if (piece_.size() == counted_piece_bytes_) return;
+  backlog_.bytes = backlog_.bytes + piece_.size() - std::exchange(counted_piece_bytes_, piece_.size());
+  call_->set_backlog(backlog_);
 }
 
 void JsonOutput::respond(rpc::HttpResponse response) {
@@ -189,7 +164,13 @@ void JsonOutput::respond(rpc::HttpResponse response) {
 }
 
 void JsonOutput::begin_message() {
-  writer_.emplace(*type_, messages_.front());
+  std::vector<std::string>& parts = messages_.front();
+  if (context_.style.is_standard && parts.size() > 1) {
+    for (const std::string& part : std::span(parts).subspan(1)) parts.front().append(part);
+    parts.resize(1);
+  }
+  writer_.emplace(context_.types, *type_, parts);
+  is_measured_ = false;
   piece_ = is_stream_ ? R"({"result":)" : "";
   measured_bytes_ = freed_parts_ = 0;
 }
@@ -197,8 +178,9 @@ void JsonOutput::begin_message() {
 void JsonOutput::send_piece() {
   const bool is_last = writer_->is_done();
   if (is_last) piece_ += suffix_;
-  call_->send(piece_);
+  if (!piece_.empty()) call_->send(piece_);
   base::release(piece_);
+  count_piece();
   free_parts(is_last ? messages_.front().size() : writer_->parts_done());
   if (!is_last) return;
   writer_.reset();

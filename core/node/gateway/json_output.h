@@ -2,8 +2,7 @@
 //
 // Responses wait in serialized form and count against the memory limit, as for gRPC; only a few pieces of JSON exist at a time. A large
 // response is measured first, so that it can be one HTTP chunk or one WebSocket frame, because clients parse each of those separately.
-//
-// In the standard style (gateway_context.h) protobuf converts each response in one go, and a large one on a worker.
+// So a message that has no form in JSON is found before any of it is sent.
 #pragma once
 
 #include <cstddef>
@@ -38,7 +37,6 @@ class JsonOutput final : private Sliced, private rpc::HttpRoom {
   };
 
   JsonOutput(GatewayContext& context, Listener& listener) : context_(context), listener_(listener) {}
-  ~JsonOutput() { forget_conversion(); }
 
   // `call` and `method` outlive the output, or stop() comes first.
   void start(rpc::HttpCall& call, const google::protobuf::MethodDescriptor& method);
@@ -55,17 +53,15 @@ class JsonOutput final : private Sliced, private rpc::HttpRoom {
   void stop();
 
  private:
-  class Conversion;
-
   void run_slice() override;
   std::uint64_t connection() const override { return call_->connection(); }
   void on_room() override;
   void schedule();
   void wait_for_client();
   void step();
-  void convert_standard();
-  void send_standard(base::Result<std::string> json);
-  void forget_conversion();
+  void measure();
+  void refuse_message(const std::string& fault);
+  void count_piece();
   void respond(rpc::HttpResponse response);
   void begin_message();
   void send_piece();
@@ -89,11 +85,12 @@ class JsonOutput final : private Sliced, private rpc::HttpRoom {
   bool wants_headers_ = false;
 
   // These fields hold the conversion of the first queued message.
-  Conversion* conversion_ = nullptr;  // while a worker has it
   std::optional<JsonWriter> writer_;
   std::optional<JsonWriter> measurer_;  // runs ahead to the end before anything is sent
   std::size_t measured_bytes_ = 0;
-  std::string piece_;  // written, and not sent yet
+  bool is_measured_ = false;
+  std::string piece_;                    // written, and not sent yet
+  std::size_t counted_piece_bytes_ = 0;  // in `backlog_`
   std::size_t freed_parts_ = 0;
 };
 

@@ -56,15 +56,6 @@ ScalarBits boolean_bits(std::string_view text) {
   return std::unexpected<std::string>("true or false");
 }
 
-// A parser would move an unknown number of such an enum to the unknown fields.
-bool has_closed_enum(const FieldDescriptor& field) {
-#if GOOGLE_PROTOBUF_VERSION < 4023000
-  return field.file()->syntax() == google::protobuf::FileDescriptor::SYNTAX_PROTO2;
-#else
-  return field.legacy_enum_field_treated_as_closed();
-#endif
-}
-
 ScalarBits enum_bits(const FieldDescriptor& field, std::string_view text) {
   const google::protobuf::EnumDescriptor& type = *field.enum_type();
   if (const auto* const named = type.FindValueByName(std::string(text))) return static_cast<std::uint64_t>(named->number());
@@ -112,6 +103,14 @@ std::unexpected<base::Error> unexpected_scalar(const std::string& expected, cons
 }
 
 }  // namespace
+
+bool has_closed_enum(const FieldDescriptor& field) {
+#if GOOGLE_PROTOBUF_VERSION < 4023000
+  return field.file()->syntax() == google::protobuf::FileDescriptor::SYNTAX_PROTO2;
+#else
+  return field.legacy_enum_field_treated_as_closed();
+#endif
+}
 
 base::Status append_json_scalar(std::string& out, const FieldDescriptor& field, const JsonValue& value) {
   if (value.is_string()) {

@@ -13,6 +13,9 @@
 
 namespace node::inline lockstep_internal {
 
+// A parser would move an unknown number of such an enum to the unknown fields.
+bool has_closed_enum(const google::protobuf::FieldDescriptor& field);
+
 // Appends the field with its tag, also if it has the default value.
 base::Status append_json_scalar(std::string& out, const google::protobuf::FieldDescriptor& field, const JsonValue& value);
 

@@ -1,10 +1,13 @@
 #include "core/node/gateway/json_string.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 
 #include "core/base/number.h"
+#include "core/base/text.h"
+#include "core/base/utf8.h"
 
 namespace node::inline lockstep_internal {
 namespace {
@@ -35,7 +38,61 @@ void append_code_point(std::string& text, std::uint32_t code) {
   for (unsigned left = more; left > 0; --left) text.push_back(static_cast<char>(0x80U | (code >> 6 * (left - 1) & 0x3FU)));
 }
 
+// It has no branch, so that the compiler can test a block of bytes at once.
+unsigned char plain_bit(char c) {
+  const auto bit = [](bool holds) { return static_cast<unsigned char>(holds); };
+  return bit(static_cast<unsigned char>(c - ' ') < 0x5F) & bit(c != '"') & bit(c != '\\') & bit(c != '<') & bit(c != '>');
+}
+
+// The number of bytes at the front that no style escapes.
+std::size_t plain_size(std::string_view text) {
+  constexpr std::size_t kBlockBytes = 16;
+  const char* const bytes = text.data();
+  std::size_t size = 0;
+  for (; size + kBlockBytes <= text.size(); size += kBlockBytes) {
+    unsigned char are_plain = 1;
+    for (std::size_t i = 0; i < kBlockBytes; ++i) are_plain &= plain_bit(bytes[size + i]);
+    if (are_plain == 0) break;
+  }
+  while (size < text.size() && plain_bit(bytes[size]) != 0) ++size;
+  return size;
+}
+
+void append_character(std::string& out, std::string_view character, JsonEscapes escapes) {
+  constexpr std::string_view kEscaped = "\"\\\b\f\n\r\t";
+  constexpr std::string_view kNames = "\"\\bfnrt";
+  const auto last = static_cast<unsigned char>(character.back());
+  const bool is_control = character.size() == 1 || (character.front() == '\xC2' && last < 0xA0);
+  const bool is_separator = character == "\u2028" || character == "\u2029";
+  if (const std::size_t at = last < 0x80 ? kEscaped.find(character.front()) : std::string_view::npos; at != std::string_view::npos)
+    out.append({'\\', kNames[at]});
+  else if (last < 0x20 || (is_control && escapes == JsonEscapes::also_markup))
+    out.append("\\u00").append(base::to_hex(character.substr(character.size() - 1)));
+  else if (is_separator && escapes == JsonEscapes::also_markup) out.append(last == 0xA8 ? "\\u2028" : "\\u2029");
+  else out.append(character);
+}
+
 }  // namespace
+
+bool append_json_characters(std::string& out, std::string_view text, JsonEscapes escapes) {
+  bool is_valid = true;
+  while (!text.empty()) {
+    const bool is_plain = plain_bit(text.front()) != 0;
+    const std::size_t size = is_plain ? plain_size(text) : base::utf8_length(text);
+    if (is_plain) out.append(text.substr(0, size));
+    else if (size > 0) append_character(out, text.substr(0, size), escapes);
+    else out.append(base::kReplacementCharacter);
+    is_valid = is_valid && size > 0;
+    text.remove_prefix(std::max<std::size_t>(size, 1));
+  }
+  return is_valid;
+}
+
+void append_json_text(std::string& out, std::string_view text) {
+  out.push_back('"');
+  append_json_characters(out, text, JsonEscapes::required);
+  out.push_back('"');
+}
 
 base::Result<std::string> unescaped_json(std::string_view contents) {
   constexpr std::string_view kNames = "bfnrt\\/\"";

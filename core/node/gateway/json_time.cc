@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdlib>
 #include <optional>
 #include <string>
 
@@ -111,7 +112,39 @@ base::Result<JsonTime> parse_date_text(std::string_view text, bool truncates) {
   return time;
 }
 
+void append_digits(std::string& out, char before, std::int64_t number, std::size_t width) {
+  out.append(1, before).append(width, '0');
+  for (auto digit = out.rbegin(); number > 0; ++digit, number /= 10) *digit = static_cast<char>('0' + number % 10);
+}
+
+void append_fraction(std::string& out, std::int32_t nanos) {
+  std::size_t width = 9;
+  for (; width > 0 && nanos % 1000 == 0; width -= 3) nanos /= 1000;
+  if (width > 0) append_digits(out, '.', nanos, width);
+}
+
 }  // namespace
+
+void append_json_date(std::string& out, JsonTime time) {
+  const std::chrono::sys_seconds moment{std::chrono::seconds(time.seconds)};
+  const auto day = std::chrono::floor<std::chrono::days>(moment);
+  const std::chrono::year_month_day date(day);
+  const std::chrono::hh_mm_ss clock(moment - day);
+  append_digits(out, '"', static_cast<int>(date.year()), 4);
+  append_digits(out, '-', static_cast<unsigned>(date.month()), 2);
+  append_digits(out, '-', static_cast<unsigned>(date.day()), 2);
+  append_digits(out, 'T', clock.hours().count(), 2);
+  append_digits(out, ':', clock.minutes().count(), 2);
+  append_digits(out, ':', clock.seconds().count(), 2);
+  append_fraction(out, time.nanos);
+  out.append("Z\"");
+}
+
+void append_json_duration(std::string& out, JsonTime time) {
+  out.append(time.seconds < 0 || time.nanos < 0 ? "\"-" : "\"").append(std::to_string(std::abs(time.seconds)));
+  append_fraction(out, std::abs(time.nanos));
+  out.append("s\"");
+}
 
 bool is_json_date(JsonTime time) {
   return time.seconds >= kJsonDateSecondsMin && time.seconds <= kJsonDateSecondsMax && time.nanos >= 0 && time.nanos <= kJsonNanosMax;

@@ -1,9 +1,10 @@
-// core/node/gateway/json_time.h: parses the dates and durations of protobuf's JSON mapping.
+// core/node/gateway/json_time.h: parses and writes the dates and durations of protobuf's JSON mapping.
 //
 // Protobuf's own TimeUtil is not used, because it reads the year 27 from `27-03-01` and accepts dates that it cannot print.
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 #include "core/base/result.h"
@@ -19,6 +20,10 @@ struct JsonTime {
 // Whether JSON has a form for the time: a date of the years 1 to 9999, or a duration of up to 10 000 years whose parts have one sign.
 bool is_json_date(JsonTime time);
 bool is_json_duration(JsonTime time);
+
+// These append such a time in quotes, with 0, 3, 6 or 9 digits of a fraction.
+void append_json_date(std::string& out, JsonTime time);
+void append_json_duration(std::string& out, JsonTime time);
 
 // Reads RFC 3339, also with a space for the `T` or an offset without a colon. A date without a time zone is refused. Each error is
 // `invalid`, and says what to write.

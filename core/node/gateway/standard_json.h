@@ -12,11 +12,12 @@
 
 #include "core/base/result.h"
 #include "core/node/gateway/json_tree.h"
+#include "core/node/gateway/json_types.h"
 #include "core/node/gateway/standard_json_reader.h"
 
 namespace node::inline lockstep_internal {
 
-inline constexpr std::size_t kStandardJsonOnLoopBytes = 4U << 10U;  // a worker converts larger messages
+inline constexpr std::size_t kStandardJsonOnLoopBytes = 4U << 10U;  // a worker reads larger requests
 
 // Returns the serialized message. A well-known type may be a string, a number or a list.
 base::Result<std::string> from_standard_json(const google::protobuf::Descriptor& type, const JsonValue& json, JsonSource source);
@@ -27,7 +28,9 @@ base::Result<std::string> from_standard_json(const google::protobuf::Descriptor&
 // Fields with default values are written too, unless they have presence and are unset. The text ends with a newline.
 base::Result<std::string> to_standard_json(const google::protobuf::Descriptor& type, std::string_view message);
 
-// Likewise for some of the fields of a message that protobuf can parse. They need not include the required ones.
-base::Result<std::string> fields_to_standard_json(const google::protobuf::Descriptor& type, std::string_view fields);
+// Likewise for many messages, and without the newline. After an error the end of `out` is of no use.
+enum class RequiredFields : bool { checked, unchecked };
+base::Status append_standard_json(std::string& out, JsonTypes& types, const google::protobuf::Descriptor& type, std::string_view message,
+                                  RequiredFields required = RequiredFields::checked);
 
 }  // namespace node

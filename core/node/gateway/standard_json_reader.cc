@@ -1,7 +1,5 @@
 #include "core/node/gateway/standard_json_reader.h"
 
-#include <google/protobuf/stubs/common.h>
-
 #include <algorithm>
 #include <optional>
 #include <set>
@@ -21,9 +19,6 @@ namespace {
 
 using google::protobuf::Descriptor;
 using google::protobuf::FieldDescriptor;
-
-// Before this release protobuf could not print what a request has stored in them.
-constexpr bool kHasJsonForGroupsAndExtensions = GOOGLE_PROTOBUF_VERSION >= 4022000;
 
 bool is_wrapper_type(const Descriptor& type) {
   return type.well_known_type() >= Descriptor::WELLKNOWNTYPE_DOUBLEVALUE && type.well_known_type() <= Descriptor::WELLKNOWNTYPE_BOOLVALUE;
@@ -58,9 +53,9 @@ class StandardReader {
  public:
   explicit StandardReader(JsonSource source) : source_(source) {}
 
-  base::Result<JsonMessage> run(const Descriptor& type, const JsonValue& json) {
+  base::Result<std::string> run(const Descriptor& type, const JsonValue& json) {
     std::string bytes;
-    if (read_message(bytes, type, json)) return JsonMessage{std::move(bytes), deepest_};
+    if (read_message(bytes, type, json)) return bytes;
     if (path_.empty() || depth_ > lockstep::detail::kMessageDepthMax) return base::fail(base::Code::invalid, fault_);
     return base::fail(base::Code::invalid, path_.substr(path_.starts_with('.') ? 1 : 0) + ": " + fault_);
   }
@@ -113,8 +108,6 @@ class StandardReader {
       return read_field(out, field, member);
     }
     if (is_unset) return true;
-    if (!kHasJsonForGroupsAndExtensions && (field.is_extension() || field.type() == FieldDescriptor::TYPE_GROUP))
-      return fail("this program's protobuf has no JSON for groups and extensions; use gRPC");
     seen.emplace_back(&field, member);
     return read_field(out, field, member);
   }
@@ -169,8 +162,7 @@ class StandardReader {
   // Appends the message that `read` writes as the field `number`. Each level copies the bytes, so the depth must be limited here.
   template <typename Read>
   bool read_nested(std::string& out, int number, const Read& read, bool omits_empty = false) {
-    deepest_ = std::max(deepest_, ++depth_);
-    if (depth_ > lockstep::detail::kMessageDepthMax) return fail(too_deep_for_json());
+    if (++depth_ > lockstep::detail::kMessageDepthMax) return fail(too_deep_for_json());
     std::string contents;
     if (!read(contents)) return false;
     --depth_;
@@ -256,14 +248,13 @@ class StandardReader {
 
   const JsonSource source_;
   int depth_ = 0;  // after a fault, the depth at which it was found
-  int deepest_ = 0;
   std::string path_;
   std::string fault_;
 };
 
 }  // namespace
 
-base::Result<JsonMessage> read_json_message(const Descriptor& type, const JsonValue& json, JsonSource source) {
+base::Result<std::string> read_json_message(const Descriptor& type, const JsonValue& json, JsonSource source) {
   return StandardReader(source).run(type, json);
 }
 

@@ -19,14 +19,8 @@ enum class JsonSource : std::uint8_t {
   edit_file,  // `-0` is the negative zero, for which a dump prints it. No field may appear twice.
 };
 
-struct JsonMessage {
-  // The fields are in the order of the text, with explicit defaults and unpacked lists. That order shows in the value of an Any, on
-  // which the stored fingerprints of requests depend, so it must not change.
-  std::string bytes;
-  int depth = 0;  // how deeply its messages nest
-};
-
-// `invalid` names the field.
-base::Result<JsonMessage> read_json_message(const google::protobuf::Descriptor& type, const JsonValue& json, JsonSource source);
+// The result has the fields in the order of the text, with explicit defaults and unpacked lists. That order shows in the value of an Any,
+// on which the stored fingerprints of requests depend, so it must not change. `invalid` names the field.
+base::Result<std::string> read_json_message(const google::protobuf::Descriptor& type, const JsonValue& json, JsonSource source);
 
 }  // namespace node

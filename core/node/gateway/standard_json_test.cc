@@ -1,5 +1,8 @@
 #include "core/node/gateway/standard_json.h"
 
+#include <array>
+#include <cstddef>
+#include <limits>
 #include <string>
 #include <string_view>
 
@@ -10,13 +13,13 @@
 #include <google/protobuf/empty.pb.h>
 #include <google/protobuf/field_mask.pb.h>
 #include <google/protobuf/struct.pb.h>
-#include <google/protobuf/stubs/common.h>
 #include <google/protobuf/timestamp.pb.h>
 #include <google/protobuf/type.pb.h>
 #include <google/protobuf/wrappers.pb.h>
 
 #include "core/api/kv.pb.h"
 #include "core/api/nesting.h"
+#include "core/node/gateway/json_writer.h"
 #include "core/node/json_fields_test.pb.h"
 #include "core/node/standard_json_test.pb.h"
 
@@ -138,8 +141,10 @@ TEST_CASE("the content of an Any is checked as the printer reads it") {
     REQUIRE(option.mutable_value()->ParseFromString(any));
     return option.SerializeAsString();
   };
-  // A parser would keep only the second occurrence of the field.
-  CHECK(has_text(printed_with("google.protobuf.Option", option_with(nested_any(100)) + option_with(nested_any(2))), kTooDeep));
+  // As for a parser, the second occurrence of the field counts.
+  CHECK(has_text(printed_with("google.protobuf.Option", option_with(nested_any(2)) + option_with(nested_any(100))), kTooDeep));
+  CHECK_EQ(printed_with("google.protobuf.Option", option_with(nested_any(100)) + option_with(nested_any(2))),
+           printed_with("google.protobuf.Option", option_with(nested_any(2))));
   CHECK(has_text(printed_with("google.protobuf.Any", nested_any(100) + "\x0a\x7f"), "the value of an Any is malformed"));
   CHECK(has_text(printed_with("no.Such", ""), "no.Such"));
 
@@ -178,12 +183,109 @@ TEST_CASE("a field without a JSON form is named, and is never printed in part") 
   CHECK_EQ(printed_as(json_test::Old::Named()), "it lacks a required field");
 }
 
-TEST_CASE("a group or an extension of proto2 is printed under its own name, or not at all") {
+TEST_CASE("a group or an extension of proto2 is printed under its own name") {
   json_test::Old old;
   old.mutable_part()->set_size(3);  // It has the same field number as `number`.
   old.SetExtension(json_test::extra, 4);
-  const bool has_json = GOOGLE_PROTOBUF_VERSION >= 4022000;
-  CHECK_EQ(printed(*old.GetDescriptor(), old.SerializeAsString()), has_json ? R"({"part":{"size":3},"[json_test.extra]":4})" : "{}");
+  const std::string json = R"({"part":{"size":3},"[json_test.extra]":4})";
+  CHECK_EQ(printed(*old.GetDescriptor(), old.SerializeAsString()), json);
+  CHECK_EQ(printed_again<json_test::Old>(json), json);
+}
+
+// Each has one entry in a map, because a parser does not keep their order.
+const std::array<std::string_view, 5> kMixedFields = {
+    R"({"userName":"a<b>\u2028\u00e9","count":-1,"numbers":["1","2"],"part":{"cents":"5"},"iban":"x","ratio":0.1,"weight":1e300})",
+    R"({"numbers":["3"],"part":{"port":7,"tagNames":["t"]},"card":{"holder":"h","digits":[1]},"created":"1969-12-31T23:59:59.000001Z"})",
+    R"({"userName":"b","card":{"month":3},"history":["OPEN",9],"ttl":"-0.5s","mask":"a.bC","extra":{"k":[null,true,{}]}})",
+    R"({"cards":{"-3":{}},"votes":{"false":0},"blob":"AQID","note":"","offset":-2,"delta":-3,"hash":"4","none":null})",
+    R"({"detail":{"@type":"type.googleapis.com/json_test.Card","month":1},"weights":["NaN","-Infinity",-0.0],"limit":0})"};
+
+std::string mixed_fields(std::size_t index) { return from_standard_json(*json_test::Fields::descriptor(), kMixedFields.at(index)).value(); }
+
+TEST_CASE("concatenated messages are printed as a parser merges them") {
+  for (std::size_t first = 0; first < kMixedFields.size(); ++first) {
+    for (std::size_t second = 0; second < kMixedFields.size(); ++second) {
+      const std::string bytes = mixed_fields(first) + mixed_fields(second);
+      json_test::Fields merged;
+      REQUIRE(merged.ParseFromString(bytes));
+      const std::string json = printed(*merged.GetDescriptor(), bytes);
+      CHECK(json.starts_with('{'));
+      CHECK_EQ(json, printed(*merged.GetDescriptor(), merged.SerializeAsString()));
+      CHECK_EQ(printed_again<json_test::Fields>(json), json);
+    }
+  }
+}
+
+TEST_CASE("of two entries with one key, the last counts") {
+  const auto labels = [](std::string_view json) { return from_standard_json(*pb::Struct::descriptor(), json).value(); };
+  CHECK_EQ(printed(*pb::Struct::descriptor(), labels(R"({"a":1,"b":2})") + labels(R"({"a":3})")), R"({"b":2,"a":3})");
+}
+
+TEST_CASE("a number that a closed enum lacks is an unknown field") {
+  CHECK_EQ(printed(*json_test::Old::descriptor(), "\x20\x02\x20\x07"), R"({"size":"LARGE"})");
+  CHECK_EQ(printed(*json_test::Lists::descriptor(), "\x0A\x02\x07\x02\x08\x07\x1A\x05\x0A\x01k\x10\x07"),
+           R"({"sizes":["LARGE"],"packed":[],"sizeByName":{}})");
+}
+
+TEST_CASE("nested messages may have any order, but not each of them several parts") {
+  const auto nested = [](std::string_view before) {
+    pb::Value text;
+    text.set_string_value(std::string(100'000, 'x'));
+    std::string value = text.SerializeAsString();
+    for (int depth = 0; depth < 40; ++depth) {
+      std::string list;
+      base::wire::append_message(list, pb::ListValue::kValuesFieldNumber, value);
+      base::wire::append_message(value = before, pb::Value::kListValueFieldNumber, list);
+    }
+    return printed(*pb::Value::descriptor(), value);
+  };
+  CHECK_EQ(nested("\x20\x01"), nested(""));
+  CHECK_EQ(nested({"\x32\x00", 2}), "it has too many nested messages that are encoded in several parts");
+}
+
+TEST_CASE("nothing is printed that would be read back as another value") {
+  const auto mask = [](const std::string& path) {
+    pb::FieldMask made;
+    made.add_paths(path);
+    return printed(*made.GetDescriptor(), made.SerializeAsString());
+  };
+  CHECK_EQ(mask("address_line_1"), R"("addressLine_1")");
+  for (const char* const path : {"userName", "a,b", "_a", "a__b", R"(labels["a_b"])"}) CHECK(mask(path).starts_with("it has a path"));
+
+  pb::Value value;
+  value.set_number_value(std::numeric_limits<double>::quiet_NaN());
+  CHECK_EQ(printed(*value.GetDescriptor(), value.SerializeAsString()), "its field number_value is not a finite number");
+  CHECK_EQ(printed(*pb::FloatValue::descriptor(), "\x0D\xFD\x43\xAE\x15"), "7.03853069e-26");
+  CHECK(printed(*json_test::Old::descriptor(), "\x13\x08\x03\x4C").starts_with("it is malformed"));
+}
+
+TEST_CASE("the standard style is written and measured alike, however its JSON is cut") {
+  std::string bytes;
+  for (std::size_t i = 0; i < kMixedFields.size(); ++i) bytes += mixed_fields(i);
+  const std::string whole = printed(*json_test::Fields::descriptor(), bytes);
+  JsonTypes types;
+  for (std::size_t size = 1; size < 40; ++size) {
+    JsonWriter writer(types, *json_test::Fields::descriptor(), bytes);
+    std::string json;
+    writer.write(json, 10 * size);
+    std::size_t measured = json.size();
+    for (JsonWriter measurer = writer; !measurer.is_done();) measured += measurer.measure(size);
+    while (!writer.is_done()) writer.write(json, size);
+    CHECK_EQ(json, whole);
+    CHECK_EQ(measured, whole.size());
+  }
+}
+
+TEST_CASE("damaged bytes give well-formed JSON, or an error") {
+  for (std::size_t i = 0; i < kMixedFields.size(); ++i) {
+    const std::string whole = mixed_fields(i);
+    for (std::size_t at = 0; at < whole.size(); ++at) {
+      for (const char byte : {'\0', '\x0B', '\x12', '\x7F', '\xFF'}) {
+        const auto json = to_standard_json(*json_test::Fields::descriptor(), whole.substr(0, at) + byte + whole.substr(at + 1));
+        CHECK((json ? JsonTree::parse(*json).has_value() : json.error().detail.starts_with("it")));
+      }
+    }
+  }
 }
 
 }  // namespace

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "core/base/utf8.h"
-#include "core/node/gateway/json_writer.h"
+#include "core/node/gateway/json_string.h"
 #include "core/node/gateway/standard_json.h"
 #include "core/rpc/base64.h"
 #include "core/service/inspect/datum.h"
@@ -25,13 +25,10 @@ void append_integer_json(std::string& out, const Datum& datum) {
   else node::append_json_text(out, digits);
 }
 
-bool append_datum_json(std::string& out, const Datum& datum) {
+bool append_datum_json(std::string& out, const Datum& datum, node::JsonTypes& types) {
   const Shape::Kind kind = datum.shape->kind;
-  if (kind == Shape::Kind::message) {
-    const base::Result<std::string> json = node::to_standard_json(*datum.shape->prototype->GetDescriptor(), datum.bytes);
-    if (json) out.append(*json, 0, json->size() - 1);  // without its newline
-    return json.has_value();
-  }
+  if (kind == Shape::Kind::message)
+    return node::append_standard_json(out, types, *datum.shape->prototype->GetDescriptor(), datum.bytes).has_value();
   if (kind == Shape::Kind::string) append_string_json(out, datum.bytes);
   else if (kind == Shape::Kind::boolean) out.append(datum.number != 0 ? "true" : "false");
   else if (kind == Shape::Kind::duration || kind == Shape::Kind::date) node::append_json_text(out, time_text(datum));
@@ -41,17 +38,17 @@ bool append_datum_json(std::string& out, const Datum& datum) {
 }
 
 // Takes the shape's parts from the front of `data`.
-bool append_data_json(std::string& out, const Shape& shape, std::span<const Datum>& data) {
+bool append_data_json(std::string& out, const Shape& shape, std::span<const Datum>& data, node::JsonTypes& types) {
   if (shape.kind != Shape::Kind::tuple) {
     const Datum& datum = data.front();
     data = data.subspan(1);
-    return append_datum_json(out, datum);
+    return append_datum_json(out, datum, types);
   }
   const bool has_names = !shape.elements.front().name.empty();
   out.push_back(has_names ? '{' : '[');
   for (const Shape& element : shape.elements) {
     if (has_names) out.append("\"").append(element.name).append("\":");
-    if (!append_data_json(out, element, data)) return false;
+    if (!append_data_json(out, element, data, types)) return false;
     out.push_back(',');
   }
   out.back() = has_names ? '}' : ']';
@@ -67,10 +64,15 @@ void append_string_json(std::string& out, std::string_view bytes) {
 }
 
 bool append_json_member(std::string& out, std::string_view name, const Shape& shape, std::string_view bytes) {
+  node::JsonTypes types;
+  return append_json_member(out, name, shape, bytes, types);
+}
+
+bool append_json_member(std::string& out, std::string_view name, const Shape& shape, std::string_view bytes, node::JsonTypes& types) {
   const std::size_t begin = out.size();
   if (const std::optional<std::vector<Datum>> data = decode_data(shape, bytes)) {
     std::span<const Datum> rest = *data;
-    if (rest.empty() || append_data_json(out.append(",\"").append(name).append("\":"), shape, rest)) return true;
+    if (rest.empty() || append_data_json(out.append(",\"").append(name).append("\":"), shape, rest, types)) return true;
   }
   out.resize(begin);
   append_quoted_base64(out.append(",\"raw_").append(name).append("\":"), bytes);

@@ -22,6 +22,7 @@ namespace {
 std::string_view method_kind(const Method& method) {
   if (method.cursor) return "cursor";
   if (method.is_stream) return "live query";
+  if (method.is_long) return "long read";
   if (method.may_wait) return method.is_write ? "write that may wait" : "read that may wait";
   return method.is_write ? "write" : "read";
 }

@@ -190,7 +190,8 @@ TEST_CASE("a response is written and measured alike, however its bytes and its J
       CAPTURE(size);
       std::vector<std::string> parts(1);
       for (std::size_t at = 0; at < c.bytes.size(); at += size / 3 + 1) parts.push_back(c.bytes.substr(at, size / 3 + 1));
-      node::JsonWriter writer(c.type, parts);
+      node::JsonTypes types(node::JsonStyle::etcd);
+      node::JsonWriter writer(types, c.type, parts);
       std::string json;
       writer.write(json, size);
       std::size_t measured = json.size();

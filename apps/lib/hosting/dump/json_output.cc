@@ -6,7 +6,7 @@
 #include <cstdio>
 
 #include "apps/lib/hosting/dump/output.h"
-#include "core/node/gateway/json_writer.h"
+#include "core/node/gateway/json_string.h"
 #include "core/service/inspect/row_json.h"
 #include "io/real/errors.h"
 #include "io/real/writeback.h"
@@ -28,8 +28,8 @@ class JsonOutput final : public Output {
  public:
   base::Result<Written> write(const service::TableInfo& table, std::string_view key, std::string_view value) override {
     node::append_json_text(line_.assign("{\"table\":"), table.name);
-    const bool key_fits = service::append_json_member(line_, "key", table.key, key);
-    const bool value_fits = service::append_json_member(line_, "value", table.value, value);
+    const bool key_fits = service::append_json_member(line_, "key", table.key, key, types_);
+    const bool value_fits = service::append_json_member(line_, "value", table.value, value, types_);
     line_.append("}\n");
     if (std::fwrite(line_.data(), 1, line_.size(), stdout) != line_.size()) return stdout_failure();
     // The output may be a file on a member's disk.
@@ -43,6 +43,7 @@ class JsonOutput final : public Output {
   }
 
  private:
+  node::JsonTypes types_;
   std::string line_;
   io::real::Writeback writeback_;
 };

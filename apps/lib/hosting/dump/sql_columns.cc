@@ -85,7 +85,7 @@ std::string sortable_date(std::string text, std::int64_t units_per_second) {
 // Binds one parameter after the other.
 class ColumnBinder {
  public:
-  explicit ColumnBinder(const Database::Statement& insert) : insert_(insert) {}
+  ColumnBinder(const Database::Statement& insert, node::JsonTypes& types) : insert_(insert), types_(types) {}
 
   bool add(const Shape& shape, std::string_view bytes) {
     const std::optional<std::vector<Datum>> data = service::decode_data(shape, bytes);
@@ -154,10 +154,10 @@ class ColumnBinder {
     }
   }
 
-  static std::optional<nlohmann::ordered_json> json_of(const Descriptor& type, std::string_view bytes) {
-    const base::Result<std::string> text = node::fields_to_standard_json(type, bytes);
-    if (!text) return std::nullopt;
-    nlohmann::ordered_json json = nlohmann::ordered_json::parse(*text, nullptr, false);
+  std::optional<nlohmann::ordered_json> json_of(const Descriptor& type, std::string_view bytes) {
+    std::string text;
+    if (!node::append_standard_json(text, types_, type, bytes, node::RequiredFields::unchecked)) return std::nullopt;
+    nlohmann::ordered_json json = nlohmann::ordered_json::parse(text, nullptr, false);
     return json.is_discarded() ? std::nullopt : std::optional(std::move(json));
   }
 
@@ -207,6 +207,7 @@ class ColumnBinder {
   }
 
   const Database::Statement& insert_;
+  node::JsonTypes& types_;
   int position_ = 0;  // the position of the last parameter that was bound
   bool has_raw_fields_ = false;
 };
@@ -227,9 +228,10 @@ std::vector<SqlColumn> sql_columns(const service::TableInfo& table) {
   return columns;
 }
 
-Written bind_columns(const Database::Statement& insert, const service::TableInfo& table, std::string_view key, std::string_view value) {
+Written bind_columns(const Database::Statement& insert, const service::TableInfo& table, std::string_view key, std::string_view value,
+                     node::JsonTypes& types) {
   sqlite3_clear_bindings(insert.get());
-  ColumnBinder binder(insert);
+  ColumnBinder binder(insert, types);
   if (!binder.add(table.key, key) || !binder.add(table.value, value)) return Written::raw;
   return binder.has_raw_fields() ? Written::with_raw_fields : Written::decoded;
 }

@@ -11,6 +11,7 @@
 
 #include "apps/lib/hosting/dump/database.h"
 #include "apps/lib/hosting/dump/output.h"
+#include "core/node/gateway/json_types.h"
 #include "core/service/inspect/catalog.h"
 
 namespace hosting::dump::inline lockstep_internal {
@@ -34,7 +35,8 @@ struct SqlColumn {
 std::vector<SqlColumn> sql_columns(const service::TableInfo& table);
 
 // Binds a parameter for each of those columns, except for NULLs. Returns `raw` if the row does not fit the table's types.
-Written bind_columns(const Database::Statement& insert, const service::TableInfo& table, std::string_view key, std::string_view value);
+Written bind_columns(const Database::Statement& insert, const service::TableInfo& table, std::string_view key, std::string_view value,
+                     node::JsonTypes& types);
 
 // Cluster time or another duration, as a column has it.
 double sql_seconds(std::int64_t units, const service::Shape& shape);

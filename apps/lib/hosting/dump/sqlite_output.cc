@@ -29,7 +29,7 @@ class SqliteOutput final : public Output {
 
   base::Result<Written> write(const service::TableInfo& table, std::string_view key, std::string_view value) override {
     const auto insert = inserts_.find(table.name);
-    const Written written = insert != inserts_.end() ? bind_columns(insert->second, table, key, value) : Written::raw;
+    const Written written = insert != inserts_.end() ? bind_columns(insert->second, table, key, value, types_) : Written::raw;
     const bool fits = written != Written::raw;
     if (!fits) {
       bind_text(insert_undecoded_, 1, table.name);
@@ -78,7 +78,8 @@ class SqliteOutput final : public Output {
 
   lockstep::PartFile file_;
   Database database_;
-  std::map<std::string, Database::Statement, std::less<>> inserts_;  // by the name of the service's table
+  std::map<std::string, Database::Statement, std::less<>> inserts_;
+  node::JsonTypes types_;  // by the name of the service's table
   Database::Statement insert_undecoded_;
   std::string create_indexes_;  // SQL that runs at the end, when sorting is cheapest
 };
