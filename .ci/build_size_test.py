@@ -26,7 +26,7 @@ class Size:
 
 
 RUN_MAX = Size(units=26, lines=76_000)
-RUN_AND_TEST_MAX = Size(units=68, lines=157_000)
+RUN_AND_TEST_MAX = Size(units=68, lines=160_000)
 
 
 def size_of(build: Path, targets: Sequence[str]) -> Size:

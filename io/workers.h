@@ -57,7 +57,7 @@ class Workers {
   // `owner` is a name for logs and, in io/sim, part of the identity of the decisions made about its jobs;
   // it is unique within the member.
   virtual std::unique_ptr<WorkQueue> open_queue(std::string_view owner) = 0;
-  // Runs `function` on a thread of its own. Unlike a job it may never return, and it may outlive the world, so it must own all that it
+  // Runs `function` on a thread that does nothing else meanwhile. Unlike a job it may never return, and it may outlive the world, so it must own all that it
   // uses. Its result is an input of the member: a recording stores it, and a replay does not run the function. Returns null if the system
   // has no thread to give.
   virtual std::unique_ptr<ExternalCall> call(std::function<std::string()> function, ExternalCallListener& listener) = 0;

@@ -67,6 +67,7 @@ class Rows {
 
   std::optional<Outcome> interruption;
   bool has_lost_row = false;  // get() could not read one, and has returned an empty value
+  bool is_abandoned = false;  // that row is only not in memory, and the handler will run again
   bool is_too_large = false;  // the changes can no longer be stored, so the handler must not go on making more
   bool tracks_scans = false;
   Write* at = nullptr;  // the context of the running handler
@@ -109,6 +110,7 @@ struct Method {
   bool allows_stale = false;
   std::uint32_t until = kNoVersion;  // the first version without it
   const void* address = nullptr;
+  bool is_long = false;
 };
 
 struct TableDefinition {
@@ -143,6 +145,7 @@ struct IndexDefinition {
   bool is_unique = false;
   // Returns the encoded index key of a row's value, or nullopt if the row is not in the index.
   std::function<std::optional<std::string>(std::string_view value)> prefix_of;
+  std::string (*key_in)(std::string_view entry) = nullptr;  // returns the encoded key of the entry's row
 };
 
 using EncodedRows = std::vector<std::pair<std::string, std::string>>;  // keys and values
@@ -270,6 +273,9 @@ inline constexpr std::string_view kSampleRowPrefix = "sample ";  // likewise
 std::uint32_t end_version(const Definition& definition, const MigrationDefinition& migration);
 // Returns the hooks in the order in which they run: by version, and within one the indexes, the migrations, and then the author's.
 std::vector<const Hook*> hooks_in_order(const Definition& definition);
+
+// A function of an embedded program that runs as a long read.
+using LongFunction = std::function<void(const Service& service, const Read& at)>;
 
 // Throws, unless the handler is being left already. Call it after a read that has no true result, once that has decided the outcome.
 void leave_handler();

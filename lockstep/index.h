@@ -67,7 +67,7 @@ class BasicIndex : private RawIndex {
   template <typename Function>
   BasicIndex(Service* service, std::string name, const Table<Key, Mapped>& table, Function key_of, Since first = {})
       : RawIndex(service, {.name = std::move(name), .key_text = bytes_text<Entry>, .key_shape = shape_of<Entry>}, table,
-                 {.since = first.version, .is_unique = kIsUnique, .prefix_of = erase_type(std::move(key_of))}) {}
+                 {.since = first.version, .is_unique = kIsUnique, .prefix_of = erase_type(std::move(key_of)), .key_in = key_in}) {}
 
   // Scans the rows with this index key. The overload with `first_key` omits the rows whose keys are less than `first_key`.
   Scan find(const IndexKey& index_key) const { return {*this, KeyRange::with_prefix(prefix(index_key))}; }
@@ -96,6 +96,11 @@ class BasicIndex : private RawIndex {
     std::string bytes;
     if constexpr (Encodable<IndexKey>) Encoding<IndexKey>::append(bytes, index_key, false);
     return bytes;
+  }
+
+  static std::string key_in(std::string_view entry) {
+    Entry parts{};
+    return decode(entry, parts) ? encode(parts.second) : std::string();
   }
 
   template <typename Function>

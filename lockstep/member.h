@@ -214,6 +214,25 @@ class Member {
     return begin_stream(method, request, std::move(options), {&Response::default_instance(), true, std::move(take), std::move(on_end)});
   }
 
+  // Runs `function(service)` or `function(service, at)` as a long read, and returns its result. `service` is a const object of the class
+  // `S`, whose tables have one linearizable state. The function runs on a thread of the member, and may run more than once. When the
+  // timeout passes, one of its next uses of a table leaves it with an exception. This call blocks until the function has been left.
+  template <typename S, typename Function>
+  auto read(const Function& function, CallOptions options = {}) const {
+    static_assert(std::is_convertible_v<S*, Service*>, "the template argument must be the class of the member's service");
+    const auto invoke = [&function](const S& service, const Read& at) {
+      if constexpr (std::is_invocable_v<const Function&, const S&, const Read&>) return std::invoke(function, service, at);
+      else return std::invoke(function, service);
+    };
+    using Value = std::invoke_result_t<decltype(invoke), const S&, const Read&>;
+    static_assert(!std::is_void_v<Value>, "the function must return its result, because it may run more than once");
+
+    std::optional<Value> value;
+    const auto run = [&](const Service& service, const Read& at) { value.emplace(invoke(dynamic_cast<const S&>(service), at)); };
+    std::optional<Error> error = run_long(run, std::move(options));
+    return error ? Result<Value>(std::move(*error)) : Result<Value>(std::move(*value));
+  }
+
   // NOLINTEND(performance-unnecessary-value-param)
 
   // The functions below block, for at most MemberOptions::timeout. The program is an administrator, whatever `admin-names` says.
@@ -249,6 +268,7 @@ class Member {
   [[nodiscard]] std::optional<Error> save_backup(const std::string& path, CallOptions options = {}) const;
 
  private:
+  std::optional<Error> run_long(const detail::LongFunction& function, CallOptions options) const;
   std::optional<Error> begin_call(std::string_view method, const google::protobuf::Message& request, CallOptions options,
                                   detail::ResponseSink sink) const;
   std::optional<Error> begin_stream(std::string_view method, const google::protobuf::Message& request, CallOptions options,

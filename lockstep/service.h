@@ -46,7 +46,7 @@
 namespace lockstep {
 
 // The base class of a replicated service. A derived class declares its tables as members (table.h), and registers its handlers in its
-// constructor. Each member of a cluster has its own instance, and runs one handler at a time.
+// constructor. Each member of a cluster has its own instance, and further ones for long reads. An instance runs one handler at a time.
 class Service {
  public:
   Service(const Service&) = delete;
@@ -71,6 +71,12 @@ class Service {
     // A call of this unary read may ask to be served from its member's own state, which needs no quorum and may be old.
     MethodOptions& allow_stale() {
       method_.allows_stale = true;
+      return *this;
+    }
+    // Runs this read or cursor on a thread of its own, so that it may take minutes. All of its reads, and all messages of a cursor, see one
+    // state. It runs on another object of the service's class, and may not wait. A cancellation leaves it with an exception.
+    MethodOptions& long_read() {
+      method_.is_long = true;
       return *this;
     }
     // Names the field of a cursor's request that its handler moves, instead of `position`. The response needs a field of the same name and
@@ -234,7 +240,10 @@ class Service {
 
   // Lets a read end its handler with an exception if it has no true result: its index is still being filled, or its row does not have the
   // table's types. Without this the handler goes on with an empty result, which may crash it. Either way the handler then waits or fails,
-  // even if it catches the exception. Call it unless your handlers read in destructors or in `noexcept` functions.
+  // even if it catches the exception.
+  //
+  // A read that would wait for the disk ends its handler in the same way. The member serves other calls while it fetches the row, and then
+  // runs the handler again. Call this function unless your handlers read in destructors or in `noexcept` functions.
   void reads_may_throw() { definition_.reads_may_throw = true; }
 
   // From this version on, a write may have the header `Idempotency-Key`, and its retries then get its first response
@@ -260,8 +269,8 @@ using ServiceFactory = std::function<std::unique_ptr<Service>()>;
 // before those of shared libraries are. If a delivery function is still running two seconds after the member has stopped, serve() ends the
 // process itself. For a member inside a larger program, see member.h.
 int serve(int argc, char** argv, const ServiceFactory& make_service);
-// Runs one member as a daemon that also has flags of your own. `make_service` is called several times, and the first time before the flags'
-// variables are set.
+// Runs one member as a daemon that also has flags of your own. `make_service` is called several times and on any thread, the first time
+// before the flags' variables are set.
 int serve(int argc, char** argv, const Flags& flags, const ServiceFactory& make_service);
 
 // Runs one member of the default-constructed service `S`.

@@ -53,18 +53,26 @@ std::optional<std::string_view> RawTable::get_row(std::string_view key) const {
   return definition_.tables[id_].migrations.empty() ? read_row(all, id_, key) : read_migrated_row(definition_, id_, key);
 }
 
+// A destructor may write, so a row that is not in memory must not leave the handler from here. Its next read does that.
+void RawTable::follow_change(Rows& all, std::string_view key, std::optional<std::string_view> value) const {
+  try {
+    if (!definition_.tables[id_].migrations.empty()) follow_in_migrations(definition_, id_, key, value);
+    update_indexes(definition_, id_, key, value);
+  } catch (...) {
+    if (!all.is_abandoned) throw;
+  }
+}
+
 void RawTable::put_row(std::string_view key, std::string_view value) {
   Rows& all = rows();
-  if (!definition_.tables[id_].migrations.empty()) follow_in_migrations(definition_, id_, key, value);
-  update_indexes(definition_, id_, key, value);
+  follow_change(all, key, value);
   all.put(id_, key, value);
   if (all.is_too_large) leave_handler();
 }
 
 bool RawTable::erase_row(std::string_view key) {
   Rows& all = rows();
-  if (!definition_.tables[id_].migrations.empty()) follow_in_migrations(definition_, id_, key, std::nullopt);
-  update_indexes(definition_, id_, key, std::nullopt);
+  follow_change(all, key, std::nullopt);
   return all.erase(id_, key);
 }
 

@@ -81,6 +81,9 @@ class RawTable {
 
   Definition& definition_;
   const TableId id_;
+
+ private:
+  void follow_change(Rows& all, std::string_view key, std::optional<std::string_view> value) const;
 };
 
 class RawIndex;
@@ -106,7 +109,8 @@ class Ordered : protected RawTable {
   Copy<std::optional<Element>> first() const { return all().first(); }
   Copy<std::optional<Element>> last() const { return all().reversed().first(); }
 
-  // A scan visits the rows in the order of their keys. A handler blocks its member while it runs, so stop after a few thousand rows.
+  // A scan visits the rows in the order of their keys. A handler blocks its member while it runs, so stop after a few thousand rows,
+  // or make it a long read.
   Iterator begin() const { return all().begin(); }
   std::default_sentinel_t end() const { return {}; }
   Scan all() const { return {*this, {}}; }

@@ -46,11 +46,11 @@ std::size_t common_prefix_size(std::string_view a, std::string_view b) {
 }
 
 [[gnu::always_inline]] inline KeyBlock::Entry KeyBlock::entry_at(std::size_t offset) const {
-  const char* at = bytes_.data() + offset;
+  const char* at = bytes_.get() + offset;
   const std::size_t shared = read_varint(at);
   const std::size_t rest_size = read_varint(at);
   const std::size_t value_size = static_cast<std::uint8_t>(*at++);
-  return {shared, {at, rest_size}, {at + rest_size, value_size}, static_cast<std::size_t>(at - bytes_.data()) + rest_size + value_size};
+  return {shared, {at, rest_size}, {at + rest_size, value_size}, static_cast<std::size_t>(at - bytes_.get()) + rest_size + value_size};
 }
 
 KeyBlock::Cursor::Cursor(const KeyBlock& block, std::string_view from) : block_(block) {
@@ -69,11 +69,11 @@ bool KeyBlock::Cursor::next() {
 }
 
 KeyBlock::Place KeyBlock::locate(std::string_view key) const {
-  prefetch({bytes_.data(), bytes_.size()});
+  prefetch({bytes_.get(), size_});
   std::size_t matched = 0;  // with the previous entry, which is below `key`
-  for (std::size_t offset = 0; offset < bytes_.size();) {
+  for (std::size_t offset = 0; offset < size_;) {
     // Most entries have sizes of one byte. They share more with the previous one than `key` does, or their next byte is below that of `key`.
-    const auto* const head = reinterpret_cast<const std::uint8_t*>(bytes_.data() + offset);
+    const auto* const head = reinterpret_cast<const std::uint8_t*>(bytes_.get() + offset);
     const auto has_lower_byte = [&] { return head[1] > 0 && matched < key.size() && head[3] < static_cast<std::uint8_t>(key[matched]); };
     if ((head[0] | head[1]) < 0x80U && (head[0] > matched || (head[0] == matched && has_lower_byte()))) {
       offset += std::size_t{3} + head[1] + head[2];
@@ -91,7 +91,7 @@ KeyBlock::Place KeyBlock::locate(std::string_view key) const {
     }
     offset = entry.end;
   }
-  return {bytes_.size(), matched, 0, false};
+  return {size_, matched, 0, false};
 }
 
 std::string_view KeyBlock::value(const Place& place) const { return entry_at(place.offset).value; }
@@ -101,14 +101,14 @@ void KeyBlock::replace(const Place& place, std::string_view value) {
   ASSERT(value.size() <= UINT8_MAX);
   const Entry entry = entry_at(place.offset);
   const std::size_t begin = entry.end - entry.value.size();
-  bytes_[begin - entry.rest.size() - 1] = static_cast<char>(value.size());
+  bytes_.get()[begin - entry.rest.size() - 1] = static_cast<char>(value.size());
   splice(begin, entry.end, {value});
 }
 
 void KeyBlock::erase(const Place& place) {
   ASSERT(place.is_found);
   const Entry gone = entry_at(place.offset);
-  if (gone.end == bytes_.size()) return splice(place.offset, gone.end, {});
+  if (gone.end == size_) return splice(place.offset, gone.end, {});
   const Entry next = entry_at(gone.end);
   const std::size_t shared = std::min(gone.shared, next.shared);
   const std::string inherited(gone.rest.substr(0, next.shared - shared));
@@ -120,7 +120,7 @@ void KeyBlock::insert(const Place& place, std::string_view key, std::string_view
   ASSERT(!place.is_found);
   const std::string_view rest = key.substr(place.shared_before);
   const EntryHead head(place.shared_before, rest.size(), value.size());
-  if (place.offset == bytes_.size()) return splice(place.offset, place.offset, {head.bytes(), rest, value});
+  if (place.offset == size_) return splice(place.offset, place.offset, {head.bytes(), rest, value});
   const Entry next = entry_at(place.offset);
   const std::size_t kept = next.rest.size() - (place.shared_after - next.shared);
   const EntryHead next_head(place.shared_after, kept, next.value.size());
@@ -130,27 +130,33 @@ void KeyBlock::insert(const Place& place, std::string_view key, std::string_view
 void KeyBlock::append(std::string_view last, std::string_view key, std::string_view value) {
   constexpr std::size_t kUsualBytes = 2048;
   const std::size_t shared = common_prefix_size(last, key);
-  const std::size_t offset = bytes_.size();
+  const std::size_t offset = size_;
   ASSERT(offset == 0 || (shared < key.size() && (shared == last.size() || std::char_traits<char>::lt(last[shared], key[shared]))));
-  if (offset == 0) bytes_.reserve(kUsualBytes);
-  bytes_.resize(offset + kHeadBytesMax + key.size() - shared + value.size());
-  char* end = put_head(bytes_.data() + offset, shared, key.size() - shared, value.size());
+  const std::size_t size_max = offset + kHeadBytesMax + key.size() - shared + value.size();
+  if (size_max > capacity_) reallocate(std::max({size_max, kUsualBytes, 2 * offset}));
+  char* end = put_head(bytes_.get() + offset, shared, key.size() - shared, value.size());
   end = std::copy(value.begin(), value.end(), std::copy(key.begin() + shared, key.end(), end));
-  bytes_.resize(static_cast<std::size_t>(end - bytes_.data()));
+  size_ = static_cast<std::uint32_t>(end - bytes_.get());
 }
 
 void KeyBlock::splice(std::size_t begin, std::size_t end, std::initializer_list<std::string_view> parts) {
-  constexpr std::size_t kSpareBytes = 64;  // a vector would double
+  constexpr std::size_t kSpareBytes = 64;
   std::size_t size = 0;
   for (const std::string_view part : parts) size += part.size();
-  const std::size_t old_total = bytes_.size();
-  const std::size_t total = old_total - (end - begin) + size;
-  if (total > bytes_.capacity()) bytes_.reserve(total + kSpareBytes);
-  if (total > old_total) bytes_.resize(total);
-  std::memmove(bytes_.data() + begin + size, bytes_.data() + end, old_total - end);
-  char* out = bytes_.data() + begin;
+  const std::size_t total = size_ - (end - begin) + size;
+  if (total > capacity_) reallocate(total + kSpareBytes);
+  std::memmove(bytes_.get() + begin + size, bytes_.get() + end, size_ - end);
+  char* out = bytes_.get() + begin;
   for (const std::string_view part : parts) out = std::copy(part.begin(), part.end(), out);
-  bytes_.resize(total);
+  size_ = static_cast<std::uint32_t>(total);
+}
+
+void KeyBlock::reallocate(std::size_t capacity) {
+  ASSERT(size_ <= capacity && capacity <= UINT32_MAX);
+  auto bytes = std::make_shared_for_overwrite<char[]>(capacity);  // NOLINT(modernize-avoid-c-arrays)
+  std::copy_n(bytes_.get(), size_, bytes.get());
+  bytes_ = std::move(bytes);
+  capacity_ = static_cast<std::uint32_t>(capacity);
 }
 
 }  // namespace base

@@ -5,10 +5,12 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <initializer_list>
+#include <memory>
 #include <string>
 #include <string_view>
-#include <vector>
+#include <utility>
 
 namespace base::inline lockstep_internal {
 
@@ -40,6 +42,18 @@ class KeyBlock {
     std::string_view value_;
   };
 
+  KeyBlock() = default;
+  KeyBlock(KeyBlock&& other) noexcept { *this = std::move(other); }
+  KeyBlock& operator=(KeyBlock&& other) noexcept {
+    bytes_ = std::move(other.bytes_);
+    size_ = std::exchange(other.size_, 0);
+    capacity_ = std::exchange(other.capacity_, 0);
+    return *this;
+  }
+  // Returns a block with the same memory. Call unshare() on either before you change it.
+  KeyBlock share() const { return *this; }
+  void unshare() { reallocate(size_); }
+
   Place locate(std::string_view key) const;
   // These three require a place that was found. Values have at most 255 bytes.
   std::string_view value(const Place& place) const;
@@ -49,9 +63,9 @@ class KeyBlock {
   void insert(const Place& place, std::string_view key, std::string_view value);
   // Requires: `last` is the block's last key and is below `key`, or both it and the block are empty. Call shrink() after the last one.
   void append(std::string_view last, std::string_view key, std::string_view value);
-  void shrink() { bytes_.shrink_to_fit(); }
+  void shrink() { reallocate(size_); }
 
-  std::size_t size() const { return bytes_.size(); }
+  std::size_t size() const { return size_; }
 
  private:
   struct Entry {
@@ -60,11 +74,15 @@ class KeyBlock {
     std::string_view value;
     std::size_t end = 0;  // offset of the next entry
   };
+  KeyBlock(const KeyBlock&) = default;
+  void reallocate(std::size_t capacity);
   Entry entry_at(std::size_t offset) const;
   // Replaces the bytes [begin, end). The parts must not point into the block.
   void splice(std::size_t begin, std::size_t end, std::initializer_list<std::string_view> parts);
 
-  std::vector<char> bytes_;
+  std::shared_ptr<char[]> bytes_;  // NOLINT(modernize-avoid-c-arrays)
+  std::uint32_t size_ = 0;
+  std::uint32_t capacity_ = 0;
 };
 
 }  // namespace base

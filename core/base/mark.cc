@@ -163,6 +163,7 @@ Described describe(Mark mark) {
     case Mark::service_call_proposed_again: return {"service_call_proposed_again", service};
     case Mark::service_wait_after_trial: return {"service_wait_after_trial", service};
     case Mark::service_tick_abandoned: return {"service_tick_abandoned", service};
+    case Mark::service_run_abandoned: return {"service_run_abandoned", service};
     case Mark::service_barrier_holds: return {"service_barrier_holds", service};
     case Mark::service_waits_for_heartbeats: return {"service_waits_for_heartbeats", service};
     case Mark::service_reads_pending: return {"service_reads_pending", service};

@@ -199,6 +199,7 @@ enum class Mark : std::uint8_t {
   service_call_proposed_again,  // a call in a session was proposed again after a leader change
   service_wait_after_trial,     // a call passed its trial, but had to wait when it was applied
   service_tick_abandoned,       // the leader changed while a tick was proposed
+  service_run_abandoned,        // a handler met a row that is not in memory, and will run again
   service_barrier_holds,        // a leader held a command back, because it could not evaluate it yet
   service_waits_for_heartbeats,  // a leader evaluated nothing for a moment, before or after a slow handler
   service_reads_pending,        // a leader evaluated a command on outcomes that were not applied yet

@@ -8,7 +8,7 @@ if host_machine.cpu_family() == 'x86_64'
   endforeach
 endif
 
-base_sources = files('assert.cc', 'byte_size.cc', 'codec.cc', 'crc32c.cc', 'format.cc', 'hash.cc', 'ids.cc', 'key_block.cc', 'key_map.cc', 'key_sorter.cc', 'sorted_run.cc',
+base_sources = files('assert.cc', 'byte_size.cc', 'codec.cc', 'crc32c.cc', 'format.cc', 'hash.cc', 'ids.cc', 'key_block.cc', 'key_cursor.cc', 'key_map.cc', 'key_sorter.cc', 'sorted_run.cc',
   'log_text.cc', 'mark.cc', 'pem_text.cc', 'result.cc', 'text.cc', 'url.cc', 'utf8.cc')
 base_lib = static_library('lockstep_base', base_sources, objects: wide_xxh3_objects, kwargs: library_settings,
   dependencies: [xxhash_dep, absl_btree_dep])

@@ -103,6 +103,11 @@ void Evaluation::on_applied() {
   if (driver_.leads() && proposals_.has_held()) driver_.hurry();
 }
 
+void Evaluation::stop() {
+  announcing_.disarm();
+  evaluator_.on_ready = [] {};
+}
+
 void Evaluation::on_tick() {
   may_release_ = true;
   const bool is_needed = std::exchange(has_needed_pause_, false) || announcing_.is_armed();

@@ -20,7 +20,12 @@ namespace replica::inline lockstep_internal {
 class Evaluation {
  public:
   // All references outlive it.
-  Evaluation(Driver& driver, Evaluator& evaluator, Proposals& proposals) : driver_(driver), evaluator_(evaluator), proposals_(proposals) {}
+  Evaluation(Driver& driver, Evaluator& evaluator, Proposals& proposals) : driver_(driver), evaluator_(evaluator), proposals_(proposals) {
+    evaluator.on_ready = [this] { on_applied(); };
+  }
+  Evaluation(const Evaluation&) = delete;
+  Evaluation& operator=(const Evaluation&) = delete;
+  ~Evaluation() { stop(); }
 
   // Appends commands for one slice, within `allowance`, and returns how much it has appended. Requires: has_commands() && may_append().
   Rate append_slice(const Rate& allowance);
@@ -33,7 +38,7 @@ class Evaluation {
   // After each of these, the evaluator gets the commands that it has held again.
   void on_applied();
   void on_tick();
-  void stop() { announcing_.disarm(); }
+  void stop();
 
  private:
   std::uint64_t room_bytes() const;

@@ -15,6 +15,7 @@
 #include "core/base/result.h"
 #include "core/base/time.h"
 #include "core/replica/state_machine.h"
+#include "io/callback.h"
 
 namespace replica::inline lockstep_internal {
 
@@ -23,7 +24,8 @@ class Evaluator {
   struct Verdict {
     enum class Kind : std::uint8_t {
       append,
-      hold,   // the command stays in the queue, and later ones may pass it. The replica asks again after the next entry or tick
+      hold,   // the command stays in the queue, and later ones may pass it. The replica asks again after the next entry or tick,
+              // or after `on_ready`
       pause,  // it takes long. The replica asks its followers to allow `pause`, and then asks again
       drop,   // no member could apply it
     };
@@ -39,6 +41,9 @@ class Evaluator {
   // a member that comes much later might compute another.
   virtual bool logs_outcomes() const = 0;
   virtual bool lacks_outcome(std::string_view command) const = 0;
+
+  // The replica sets it. The evaluator calls it, outside evaluate(), if a command that it has held can go on.
+  io::Callback on_ready = [] {};
 
  protected:
   ~Evaluator() = default;

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "core/rpc/status.h"
+#include "lockstep/result.h"
 
 namespace service::inline lockstep_internal {
 
@@ -26,6 +27,7 @@ class Answer {
   // An empty response.
   Answer() { begin_response(); }
   static Answer error(const rpc::Status& status);
+  static Answer of(const lockstep::Error& failure) { return error({static_cast<rpc::StatusCode>(failure.code), failure.message}); }
   // `reads` is an encoded ReadSet.
   static Answer wait(std::string_view reads = {});
   static Answer skip();

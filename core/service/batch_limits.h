@@ -14,8 +14,18 @@ struct Limits {
   std::size_t reads_woken_at_once = 64;
   // A cursor's slice has this many steps, which is about one quantum of the slice queue.
   std::uint64_t cursor_slice_steps = 256;
-  // A slice of the deletion of dead rows has at most this many steps. Its budget usually ends it sooner.
+  // A slice of the deletion of dead rows, or of the preparation of a long read, has at most this many steps. Its budget usually ends it sooner.
   std::uint64_t erased_rows_per_step = 16'384;
+
+  // A call whose handler has been abandoned so often reads the disk on the loop.
+  std::uint64_t abandoned_runs_max = 64;
+
+  // The long reads that run at once. Each has a thread.
+  std::uint64_t long_reads_max = 4;
+  // A job of a long cursor ends when its messages have this size.
+  std::uint64_t long_batch_bytes = 256U << 10U;
+  // A long read fails when writes have made it keep this much memory of old keys. A member derives it from its memory limit.
+  std::uint64_t long_key_bytes_max = UINT64_MAX;
 
   // A read set with more ranges becomes *coarse*: it has one range for each table, which wakes its handler more often.
   std::uint64_t read_ranges_max = 1024;

@@ -85,6 +85,29 @@ rpc::Status method_retired(std::string_view method) {
   return failure(rpc::StatusCode::unimplemented, "the service has retired the method " + std::string(method) + "; upgrade the client");
 }
 
+rpc::Status attempt_too_brief() {
+  return failure(rpc::StatusCode::failed_precondition, "this is a long read; send it with its whole deadline, and without lockstep-brief");
+}
+
+rpc::Status long_read_stalled() {
+  return failure(rpc::StatusCode::resource_exhausted,
+                 "the client has stopped reading this long read, and others were waiting; call it again, and read without pauses");
+}
+
+rpc::Status long_read_outgrown(std::string_view resource) {
+  return failure(rpc::StatusCode::resource_exhausted, "writes have changed so much that this long read's state needs too much " +
+                                                          std::string(resource) + "; read less, or call it when there are fewer writes");
+}
+
+rpc::Status long_read_interrupted() {
+  return failure(rpc::StatusCode::unavailable, "this member cannot go on with the long read; try another");
+}
+
+rpc::Status long_stream_broken() {
+  return failure(rpc::StatusCode::aborted,
+                 "this long read cannot go on with the state that it began with; drop its messages, and call it again");
+}
+
 rpc::Status no_such_work() {
   return failure(rpc::StatusCode::not_found, "no failed work has that ID; `lockstep crashes list` shows the IDs");
 }

@@ -28,11 +28,15 @@ inline constexpr std::string_view kStaleHeader = "lockstep-stale";
 inline constexpr std::string_view kPositionHeader = "lockstep-position";
 // In the response of a cursor, this header names the position field.
 inline constexpr std::string_view kCursorHeader = "lockstep-cursor";
+// With the value `true`, this attempt has an earlier deadline than its call. A long read refuses it with attempt_too_brief().
+inline constexpr std::string_view kBriefHeader = "lockstep-brief";
 
 // The rpc::CallContext::connection() of the calls that the member's own process makes (local/local_port.h).
 inline constexpr std::uint64_t kLocalConnection = UINT64_MAX;
 // In such a call this header has the name that a client's certificate would have. Members ignore it in other calls.
 inline constexpr std::string_view kLocalCallerHeader = "lockstep-caller";
+// Only that process can call this. The request is the decimal ID of one of its functions, which runs as a long read.
+inline constexpr std::string_view kLocalFunctionPath = "/lockstep.Local/Read";
 
 // Names a state of a cluster. Log indexes repeat after a restore, but the lineage is then another one.
 struct Position {
@@ -63,6 +67,11 @@ rpc::Status keys_not_enabled();
 rpc::Status unsafe_retry();
 rpc::Status foreign_position();
 rpc::Status invalid_position();
+rpc::Status attempt_too_brief();
+rpc::Status long_read_stalled();
+rpc::Status long_read_outgrown(std::string_view resource);
+rpc::Status long_read_interrupted();
+rpc::Status long_stream_broken();
 rpc::Status no_such_work();
 rpc::Status no_such_handler();
 rpc::Status earlier_hook_first();

@@ -42,6 +42,8 @@ std::string check_method(const Definition& definition, const google::protobuf::S
   if (method.is_stream && method.is_write) return "returns a stream, so its handler must be const: a live query or a cursor";
   if (!method.is_stream && method.cursor) return "has a cursor as its handler; declare it with `returns (stream …)`";
   if (method.allows_stale && (method.is_write || method.is_stream)) return "is not a unary read, so it cannot have allow_stale()";
+  if (method.is_long && (method.is_write || (!method.cursor && (method.is_stream || method.may_wait))))
+    return "has long_read(), so its handler must be a cursor, or a unary read that does not return lockstep::OrWait";
   if (declared->input_type() != method.request->GetDescriptor()) {
     return "takes " + std::string(declared->input_type()->full_name()) + ", but its handler takes " +
            std::string(method.request->GetTypeName());

@@ -6,7 +6,6 @@
 #include <atomic>
 #include <csignal>
 #include <cstddef>
-#include <optional>
 #include <utility>
 
 #include "core/base/assert.h"
@@ -114,15 +113,16 @@ std::unique_ptr<ExternalCall> RealWorkers::call(std::function<std::string()> fun
   Guest context = guest_ != nullptr ? *guest_ : owners_context();
   auto body = [finished = finished_, number, run = std::move(function), context = std::move(context)]() mutable {
     // The function may start a child process, which inherits this thread's mask.
-    pthread_sigmask(SIG_SETMASK, &context.call_mask, nullptr);
+    sigset_t idle_mask;
+    pthread_sigmask(SIG_SETMASK, &context.call_mask, &idle_mask);
     std::string result = run();
     run = nullptr;  // what it owns must be gone before the process may end
+    pthread_sigmask(SIG_SETMASK, &idle_mask, nullptr);
     context.call_token = nullptr;
     finished->hand_over(Finished{nullptr, nullptr, number, std::move(result)});
   };
-  std::optional<Thread> thread = abandoned_ ? std::nullopt : try_start_thread("external call", std::move(body));
-  if (!thread) return nullptr;
-  thread->detach();
+  if (abandoned_ || !call_threads_.add(std::move(body))) return nullptr;
+  loop_.at_hand_off(calls_hook_);
   calls_[number] = &listener;
   return std::make_unique<Call>(*this, number);
 }
@@ -131,6 +131,8 @@ void RealWorkers::abandon() {
   if (abandoned_) return;
   abandoned_ = true;
   for (RealWorkQueue* queue : queues_) queue->stop();
+  calls_hook_.cancel();
+  call_threads_.close();
   loop_.retire(id_);
 }
 

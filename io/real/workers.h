@@ -1,4 +1,4 @@
-// io/real/workers.h: one thread per queue, and one per external call.
+// io/real/workers.h: one thread per queue, and one for each running external call.
 //
 // Whoever wants jobs to overlap opens several queues. Jobs submitted during a turn go over as one batch when the
 // turn ends; each finished one is on its way back at once, however many wait behind it.
@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "io/real/call_threads.h"
 #include "io/real/guest.h"
 #include "io/real/handoff.h"
 #include "io/real/loop.h"
@@ -59,6 +60,8 @@ class RealWorkers final : public io::Workers, private Source {
   std::map<std::uint64_t, ExternalCallListener*> calls_;  // that were not abandoned, by their numbers
   // The threads of external calls may outlive this object.
   const std::shared_ptr<ToLoop<Finished>> finished_ = std::make_shared<ToLoop<Finished>>();
+  CallThreads call_threads_;
+  EndOfTurn calls_hook_{[this] { call_threads_.wake(); }};
 };
 
 }  // namespace io::real

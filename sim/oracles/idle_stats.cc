@@ -42,6 +42,7 @@ constexpr std::string_view kHeld[] = {
     "lockstep_client_connections",
     "lockstep_client_memory_bytes",
     "lockstep_log_unsynced_entries",
+    "lockstep_service_long_reads",
     "lockstep_service_waiting_calls",
 };
 

@@ -65,7 +65,9 @@ class Backend::Impl final : private JobListener {
   void shrink(ShrinkWait& wait);
   bool has_room_for(std::uint64_t row_bytes);
   base::Result<std::unique_ptr<Snapshot>> take_snapshot();
-  base::Result<std::unique_ptr<RowSnapshot>> take_rows(unsigned times);
+  base::Result<std::unique_ptr<RowSnapshot>> take_rows(unsigned times, io::WorkQueue* queue = nullptr);
+  void take_present_rows(io::WorkQueue& queue, RowSnapshotWait& wait);
+  bool may_take_present_rows() const;
   void check_invariants() const;
 
  private:
@@ -103,6 +105,7 @@ class Backend::Impl final : private JobListener {
   void go_on_shrinking();
   void on_scrubbed();
   base::Status check_is_current(base::LogIndex read) const;
+  void give_present_rows();
   void on_source_gone();
 
   const io::World world_;
@@ -123,6 +126,7 @@ class Backend::Impl final : private JobListener {
   Batcher batcher_{world_.clock, options_, state_.facts(), [this] { pump(); }};
   Scrubber scrubber_{world_.clock, options_, [this] { pump(); }, [this] { on_scrubbed(); }};
   Sources sources_{options_, [this] { on_source_gone(); }};
+  base::IntrusiveList<RowSnapshotWait> snapshot_waits_;  // in the order of their batches
   CachedReader reader_{world_, options_, [this] { end_draining(); }};
 
   io::Timer checkpoint_timer_{[this] { on_checkpoint_timer(); }};
@@ -199,6 +203,7 @@ void Backend::Impl::close(io::Completion& done) {
   ASSERT(!is_closing());
   closed_ = &done;
   sources_.end_work();
+  give_present_rows();
   reader_.stop_prefetching();
   const bool is_open_job_running = stage_ == Stage::opening && !retry_timer_.is_armed();
   batcher_.close();
@@ -284,11 +289,12 @@ bool Backend::Impl::has_room_for(std::uint64_t row_bytes) {
 void Backend::Impl::pump() {
   if (stage_ != Stage::idle || is_closing() || retry_timer_.is_armed()) return;
   batcher_.seal_if_due();
-  if (sources_.cut_off(facts().wal_bytes())) world_.observer.reached(base::Mark::store_snapshot_cut_off);
+  const bool can_clean = !clean_timer_.is_armed() && (volume_to_clean() || should_repack());
+  const bool needs_cleaning = !sources_.is_empty() && policy().needs_space() && (can_clean || facts().sizes.volumes.has_empty);
+  if (sources_.cut_off(facts().wal_bytes(), needs_cleaning)) world_.observer.reached(base::Mark::store_snapshot_cut_off);
   if (facts().refuses_data && facts().sizes.volumes.has_empty) sources_.cut_off_all();  // they keep those volumes
   if (sources_.is_empty()) state_.stop_waiting_for_sources();
   const bool can_scrub = scrubber_.is_ready(facts().wal_copy == WalCopy::complete);
-  const bool can_clean = !clean_timer_.is_armed() && (volume_to_clean() || should_repack());
   begin(policy().next({.can_scrub = can_scrub, .can_clean = can_clean}));
 }
 
@@ -376,6 +382,7 @@ void Backend::Impl::forget_batch() {
     reader_.free_later(std::move(batch));
     clean_timer_.disarm();
     arm_checkpoint_timer(options_.checkpoint_delay);
+    give_present_rows();
   }
   state_.set_must_restart_wal(!status && sources_.is_empty());
   if (!end_job(status.has_value())) return;
@@ -517,14 +524,38 @@ base::Result<std::unique_ptr<Snapshot>> Backend::Impl::take_snapshot() {
   return snapshot;
 }
 
-base::Result<std::unique_ptr<RowSnapshot>> Backend::Impl::take_rows(unsigned times) {
+base::Result<std::unique_ptr<RowSnapshot>> Backend::Impl::take_rows(unsigned times, io::WorkQueue* queue) {
   ASSERT(store_ != nullptr);
   if (is_closing()) return base::fail(base::Code::unavailable, "the store is closing");
-  if (row_queue_ == nullptr) row_queue_ = world_.workers.open_queue("store rows");
-  auto rows = sources_.take_rows(*store_, *row_queue_, times, facts().sizes.bytes_in_use(), facts().wal_bytes());
+  if (queue == nullptr && row_queue_ == nullptr) row_queue_ = world_.workers.open_queue("store rows");
+  auto rows = sources_.take_rows(*store_, queue != nullptr ? *queue : *row_queue_, times, facts().sizes.bytes_in_use(), facts().wal_bytes());
   if (!rows) return rows;
   if (const base::Status checked = check_is_current((*rows)->applied().index); !checked) return base::fail(checked.error());
   return rows;
+}
+
+// `-wal` restarts only while no snapshot is open, so an endless series of overlapping ones would make it grow without end.
+bool Backend::Impl::may_take_present_rows() const {
+  return !tail().entry_is_open() && (facts().wal_bytes() < options_.snapshot_wal_bytes || facts().wal_copy == WalCopy::complete);
+}
+
+void Backend::Impl::take_present_rows(io::WorkQueue& queue, RowSnapshotWait& wait) {
+  ASSERT(!tail().entry_is_open());
+  if (!is_closing()) batcher_.seal_now();
+  wait.queue = &queue;
+  wait.batch = tail().newest_batch();
+  snapshot_waits_.push_back(wait);
+  give_present_rows();
+  pump();
+}
+
+// The files have the state of a batch only until the next one is written.
+void Backend::Impl::give_present_rows() {
+  while (!snapshot_waits_.is_empty() && (is_closing() || snapshot_waits_.front().batch <= tail().taken_batch())) {
+    RowSnapshotWait& wait = snapshot_waits_.pop_front();
+    ASSERT(is_closing() || wait.batch == tail().taken_batch());
+    wait.on_rows(take_rows(0, wait.queue));
+  }
 }
 
 // Another source may still be open, but this one may have been the older of the two.
@@ -608,12 +639,25 @@ base::Result<std::optional<std::string_view>> Backend::read(Bucket bucket, std::
 // Memory may have lost what it had a moment before. So a caller that has waited once for a row reads it in any case.
 base::Result<std::optional<std::string_view>> Backend::read_at_once(std::uint64_t id, RowWait& wait) {
   const bool may_wait = std::exchange(wait.id_, 0) == id || impl_->is_closing();
-  const base::Result<std::optional<RowView>> row = impl_->reader().read(Bucket::key, id, may_wait ? nullptr : &wait);
+  const base::Result<std::optional<RowView>> row = impl_->reader().read(Bucket::key, id, may_wait);
+  if (!row && !may_wait && row.error().code == base::Code::unavailable) {
+    wait.id_ = id;
+    bring({id}, wait);
+  }
   if (!row) return base::fail(row.error());
   return *row ? std::optional((*row)->value) : std::nullopt;
 }
 
-base::Result<std::optional<std::string_view>> Backend::read_appended(std::uint64_t id, ReadKind kind) { return impl_->reader().read_appended(id, kind); }
+base::Result<std::optional<std::string_view>> Backend::read_appended(std::uint64_t id, ReadKind kind, bool may_wait) {
+  return impl_->reader().read_appended(id, kind, may_wait || impl_->is_closing());
+}
+
+bool Backend::bring(std::vector<std::uint64_t> ids, RowWait& wait) {
+  if (impl_->is_closing()) return false;
+  impl_->reader().bring(std::move(ids), wait);
+  return true;
+}
+
 void Backend::reserve_for_read(std::size_t row_bytes) { impl_->reader().reserve_for_read(row_bytes); }
 
 base::Result<std::optional<RowView>> Backend::read_at_or_after(Bucket bucket, std::uint64_t from) {
@@ -641,6 +685,8 @@ base::StoreMark Backend::durable_mark() const { return impl_->facts().durable; }
 
 base::Result<std::unique_ptr<Snapshot>> Backend::take_snapshot() { return impl_->take_snapshot(); }
 base::Result<std::unique_ptr<RowSnapshot>> Backend::take_rows(unsigned times) { return impl_->take_rows(times); }
+void Backend::take_present_rows(io::WorkQueue& queue, RowSnapshotWait& wait) { impl_->take_present_rows(queue, wait); }
+bool Backend::may_take_present_rows() const { return impl_->may_take_present_rows(); }
 
 std::size_t Backend::open_read_count() const { return impl_->open_read_count(); }
 std::uint64_t Backend::size_bytes() const { return impl_->facts().sizes.bytes(); }

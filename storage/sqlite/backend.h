@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/base/hash.h"
 #include "core/base/ids.h"
@@ -91,7 +92,8 @@ class ShrinkWait : public base::ListNode<ShrinkWait> {
 class RowWaitNote {
   friend class Backend;
   friend class ColdRows;
-  std::uint64_t id_ = 0;  // of the row that is waited for, or was and is not read yet; 0: none
+  std::uint64_t id_ = 0;            // of the row that is waited for, or was and is not read yet; 0: none
+  std::vector<std::uint64_t> ids_;  // until a thread takes them
 };
 
 // Embedded in whoever can wait for a row that memory does not have; to give up, RowWait::unlink().
@@ -214,6 +216,11 @@ class Rows {
   // store's hash: a page that has missed a write still has a valid checksum. Rows that come from elsewhere have no such hash.
   virtual base::Status verify() { return {}; }
 
+  // Only the rows of a store have these two. The first works as Backend::read_appended().
+  virtual base::Result<std::optional<std::string_view>> read_appended(std::uint64_t /*id*/) { return std::nullopt; }
+  // The work should end soon, because its snapshot was cut off or interrupted.
+  virtual bool is_interrupted() { return false; }
+
  protected:
   ~Rows() = default;
 };
@@ -239,6 +246,24 @@ class RowSnapshot {
   // An error: nothing is read any more. `overloaded`: it kept more of the store's `-wal` than it may; `unavailable`: the store closes.
   // Requires: no other work is under way.
   virtual base::Status submit(RowWork& work) = 0;
+  // Tells the running work and all later work to end soon.
+  virtual void interrupt() = 0;
+  // The error that submit() would return.
+  virtual base::Status status() const = 0;
+};
+
+// Embedded in an operation that waits for a RowSnapshot. RowSnapshotWait::unlink() cancels the wait.
+class RowSnapshotWait : public base::ListNode<RowSnapshotWait> {
+ public:
+  // It must not call the backend. `unavailable`: the store closes.
+  virtual void on_rows(base::Result<std::unique_ptr<RowSnapshot>> rows) = 0;
+
+  // Only the backend uses these.
+  io::WorkQueue* queue = nullptr;
+  std::uint64_t batch = 0;
+
+ protected:
+  ~RowSnapshotWait() = default;
 };
 
 class Backend {
@@ -311,7 +336,10 @@ class Backend {
   base::Result<std::optional<std::string_view>> read_at_once(std::uint64_t id, RowWait& wait);
   // As read(), for an appended row that exists, but it keeps the row's pack in memory. The view lives until the next call, so any number
   // of these reads need memory for one row.
-  base::Result<std::optional<std::string_view>> read_appended(std::uint64_t id, ReadKind kind);
+  // Unless `may_wait`, it fails as `unavailable` if it would have to wait for the device.
+  base::Result<std::optional<std::string_view>> read_appended(std::uint64_t id, ReadKind kind, bool may_wait = true);
+  // Brings `key` rows into memory on another thread, and then notifies `wait`. Returns false, and does nothing, if the store closes.
+  bool bring(std::vector<std::uint64_t> ids, RowWait& wait);
   // Allocates the memory for such a read of a large row. Unlike the read, it leaves the store intact if the allocation throws.
   void reserve_for_read(std::size_t row_bytes);
   // The row with the smallest id at or above `from`: how a range of rows is walked. As read() otherwise.
@@ -350,6 +378,11 @@ class Backend {
   base::Result<std::unique_ptr<Snapshot>> take_snapshot();
   // The same for work off the loop, which goes through all rows `times`. It may outlive the backend.
   base::Result<std::unique_ptr<RowSnapshot>> take_rows(unsigned times);
+  // Likewise, but of exactly the present state, and for reads by ID in jobs on `queue`. It writes the tail first, so `wait` is notified
+  // now or later. Such a snapshot may keep `snapshot_wal_bytes_max` of `-wal`. Requires: may_take_present_rows().
+  void take_present_rows(io::WorkQueue& queue, RowSnapshotWait& wait);
+  // False within an entry, and while earlier snapshots have let `-wal` grow so far that it must be emptied first.
+  bool may_take_present_rows() const;
 
   // How many of these are being read.
   std::size_t open_read_count() const;

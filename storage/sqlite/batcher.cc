@@ -65,7 +65,11 @@ void Batcher::on_delay_over() {
 }
 
 void Batcher::seal_if_due() {
-  if (!is_flush_due_ || tail_->entry_is_open()) return;
+  if (is_flush_due_) seal_now();
+}
+
+void Batcher::seal_now() {
+  if (tail_->entry_is_open()) return;
   is_flush_due_ = false;
   timer_.disarm();
   seal_rest();

@@ -42,6 +42,8 @@ class Batcher {
   void seal_if_due();
   // Seals the open batch, unless it is empty or has an unfinished entry.
   void seal_rest();
+  // Likewise, and it ends that batch's delay.
+  void seal_now();
 
   // As in Backend.
   std::uint64_t discards_max() const;

@@ -17,9 +17,7 @@ void CachedReader::open(Store& store, std::unique_ptr<Reader> reader, const Tail
   tail_ = &tail;
 }
 
-base::Result<std::optional<RowView>> CachedReader::read(Bucket bucket, std::uint64_t id, RowWait* wait) {
-  // A read that would have to wait ends its transaction, and the next read begins another. That takes as long as so many rows.
-  constexpr std::uint64_t kRowsOfRefusal = 8;
+base::Result<std::optional<RowView>> CachedReader::read(Bucket bucket, std::uint64_t id, bool may_wait) {
   ASSERT(tail_ != nullptr);
   if (const Change* change = tail_->find(bucket, id); change != nullptr) {
     return change->kind == ChangeKind::put ? std::optional(change->row.view()) : std::nullopt;
@@ -34,18 +32,13 @@ base::Result<std::optional<RowView>> CachedReader::read(Bucket bucket, std::uint
     return recent;
   }
   Call call(*store_);
-  if (wait != nullptr) call.refuse_to_wait();
+  if (!may_wait) call.refuse_to_wait();
   base::Result<std::optional<RowView>> row = paid(call, reader_->read(bucket, id));
-  if (wait != nullptr && !row && row.error().code == base::Code::unavailable) {
-    world_.observer.reached(base::Mark::store_row_was_cold);
-    budget().pay(io::Work::row_read, kRowsOfRefusal);
-    cold_rows_.bring(*store_, id, *wait);
-  }
   if (is_key && row && *row && (*row)->value.size() <= options_.recent_value_bytes) recent_.keep(**row);
   return row;
 }
 
-base::Result<std::optional<std::string_view>> CachedReader::read_appended(std::uint64_t id, ReadKind kind) {
+base::Result<std::optional<std::string_view>> CachedReader::read_appended(std::uint64_t id, ReadKind kind, bool may_wait) {
   ASSERT(tail_ != nullptr);
   if (const std::optional<std::string_view> value = tail_->find_appended(id)) return value;
   if (const std::optional<std::string_view> value = packs_.find(id)) {
@@ -54,6 +47,7 @@ base::Result<std::optional<std::string_view>> CachedReader::read_appended(std::u
   }
   request_end_of_turn();
   Call call(*store_);
+  if (!may_wait) call.refuse_to_wait();
   const base::Result<std::optional<RowView>> row = paid(call, reader_->read_appended(id, packs_));
   packs_.evict_down_to(packs_limit_.after(kind, packs_.memory_bytes()));
   if (!row) return base::fail(row.error());
@@ -67,6 +61,12 @@ void CachedReader::reserve_for_read(std::size_t row_bytes) {
 
 // Charges for a search of the files, whether or not it has found a row.
 base::Result<std::optional<RowView>> CachedReader::paid(Call& call, base::Result<std::optional<RowView>> row) {
+  // A read that would have to wait ends its transaction, and the next read begins another. That takes as long as so many rows.
+  constexpr std::uint64_t kRowsOfRefusal = 8;
+  if (!row && !call.may_wait() && row.error().code == base::Code::unavailable) {
+    world_.observer.reached(base::Mark::store_row_was_cold);
+    budget().pay(io::Work::row_read, kRowsOfRefusal);
+  }
   budget().pay(io::Work::row_read);
   budget().pay(io::Work::page_fetched, call.take_fetched());
   if (row && *row) budget().pay(io::Work::kilobyte, (*row)->value.size() / 1024);

@@ -12,6 +12,7 @@
 #include <memory>
 #include <optional>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/base/result.h"
@@ -37,10 +38,10 @@ class CachedReader {
   // Call it before any read. `store` outlives this object, and `tail` all reads.
   void open(Store& store, std::unique_ptr<Reader> reader, const Tail& tail);
 
-  // As Backend::read(), or with `wait` as Backend::read_at_once().
-  base::Result<std::optional<RowView>> read(Bucket bucket, std::uint64_t id, RowWait* wait = nullptr);
-  // As in Backend.
-  base::Result<std::optional<std::string_view>> read_appended(std::uint64_t id, ReadKind kind);
+  // As in Backend. Unless `may_wait`, a read fails as `unavailable` if it would have to wait for the device.
+  base::Result<std::optional<RowView>> read(Bucket bucket, std::uint64_t id, bool may_wait = true);
+  base::Result<std::optional<std::string_view>> read_appended(std::uint64_t id, ReadKind kind, bool may_wait);
+  void bring(std::vector<std::uint64_t> ids, RowWait& wait) { cold_rows_.bring(*store_, std::move(ids), wait); }
   void reserve_for_read(std::size_t row_bytes);
   // As Backend::step_to(). It gives up once it has spent `work_max`.
   base::Result<Step> step_to(Bucket bucket, std::uint64_t from, base::Duration work_max);

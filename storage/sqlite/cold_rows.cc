@@ -21,7 +21,7 @@ class ColdRows::Reading final : private io::Job {
   bool is_under_way() const { return store_ != nullptr; }
   void begin(Store& store, RowWait& wait) {
     store_ = &store;
-    id_ = wait.id_;
+    ids_ = std::exchange(wait.ids_, {});
     wait_.push_back(wait);
     ++rows_.working_count_;
     queue_->submit(*this);
@@ -35,7 +35,9 @@ class ColdRows::Reading final : private io::Job {
       if (!opened) return;
       reader_ = std::move(*opened);
     }
-    static_cast<void>(reader_->read(Bucket::key, id_));
+    for (const std::uint64_t id : ids_) {
+      if (!reader_->read(Bucket::key, id)) break;
+    }
     reader_->end_turn();
   }
 
@@ -49,8 +51,8 @@ class ColdRows::Reading final : private io::Job {
 
   ColdRows& rows_;
   Store* store_ = nullptr;  // null: idle
-  std::uint64_t id_ = 0;
-  base::IntrusiveList<RowWait> wait_;           // the waiter for this row; empty if it has cancelled
+  std::vector<std::uint64_t> ids_;
+  base::IntrusiveList<RowWait> wait_;           // the waiter for these rows; empty if it has cancelled
   std::unique_ptr<Reader> reader_;              // used by the job
   const std::unique_ptr<io::WorkQueue> queue_;  // destroyed first
 };
@@ -61,9 +63,9 @@ ColdRows::ColdRows(io::Workers& workers, std::uint64_t threads_max, io::Callback
 }
 ColdRows::~ColdRows() = default;
 
-void ColdRows::bring(Store& store, std::uint64_t id, RowWait& wait) {
+void ColdRows::bring(Store& store, std::vector<std::uint64_t> ids, RowWait& wait) {
   ASSERT(!is_over_);
-  wait.id_ = id;
+  wait.ids_ = std::move(ids);
   waiting_.push_back(wait);
   start_waiting_reads(store);
 }

@@ -22,9 +22,9 @@ class ColdRows {
   ColdRows(io::Workers& workers, std::uint64_t threads_max, io::Callback on_idle);
   ~ColdRows();
 
-  // Notifies `wait` on a later turn, once row `id` of the bucket `key` is cached or its read has failed. The waiter's own read then reports
+  // Notifies `wait` on a later turn, once these rows of the bucket `key` are cached or a read has failed. The waiter's own read then reports
   // the error. Requires: the same store in each call, and end() was not called.
-  void bring(Store& store, std::uint64_t id, RowWait& wait);
+  void bring(Store& store, std::vector<std::uint64_t> ids, RowWait& wait);
   // Immediately notifies all waiters that have no thread yet.
   void end();
   // Whether any job is running.

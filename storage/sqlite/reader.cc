@@ -29,10 +29,7 @@ base::Result<std::optional<RowView>> Reader::read_at_or_after(Bucket bucket, std
 
 base::Result<std::optional<RowView>> Reader::run(const Search& search) {
   if (search.first >> 63U != 0) return std::optional<RowView>();  // no row has such an id, and SQLite would see it negative
-  if (!in_transaction_) {
-    if (base::Status begun = begin_.run(); !begun) return base::fail(begun.error());
-    in_transaction_ = true;
-  }
+  if (base::Status begun = begin_transaction(); !begun) return base::fail(begun.error());
   Statement& select = select_from_[static_cast<std::size_t>(search.bucket)];
   base::Result<std::optional<RowView>> row = find_selected(search, select.bind(1, static_cast<std::int64_t>(search.first)));
   if (row && *row) (*row)->value = search.packs != nullptr ? values_.keep((*row)->value) : turn_bytes_.keep((*row)->value);
@@ -59,6 +56,13 @@ base::Result<std::optional<RowView>> Reader::find_selected(const Search& search,
   const base::Result<RowView> row = values_.read(search.bucket, select);
   if (!row) return base::fail(row.error());
   return std::optional(*row);
+}
+
+base::Status Reader::begin_transaction() {
+  if (in_transaction_) return {};
+  base::Status begun = begin_.run();
+  in_transaction_ = begun.has_value();
+  return begun;
 }
 
 void Reader::end_transaction() {

@@ -33,6 +33,11 @@ class Reader {
   base::Result<std::optional<RowView>> read_appended(std::uint64_t id, RecentPacks& packs);
   void reserve(std::size_t row_bytes) { values_.reserve(row_bytes); }
 
+  // A read begins one too. These three are for a caller with statements of its own.
+  base::Status begin_transaction();
+  Connection& connection() { return connection_; }
+  ValueReader& values() { return values_; }
+
   // The next read sees what was committed meanwhile. Views stay.
   void end_transaction();
   void end_turn();

@@ -24,14 +24,19 @@ RecentPacks::Packs::iterator RecentPacks::pack_of(std::uint64_t id) {
 }
 
 std::optional<std::string_view> RecentPacks::find(std::uint64_t id) {
-  const auto pack = pack_of(id);
-  if (pack == packs_.end()) return std::nullopt;
-  pack->second.was_found = true;
-  const std::string_view bytes(pack->second.bytes.get(), pack->second.size);
-  base::prefetch(bytes);
+  if (id <= found_id_ || id > found_pack_id_) {
+    const auto pack = pack_of(id);
+    if (pack == packs_.end()) return std::nullopt;
+    pack->second.was_found = true;
+    const std::string_view bytes(pack->second.bytes.get(), pack->second.size);
+    base::prefetch(bytes);
+    rest_ = PackReader({Bucket::key, pack->first, 0, 0, bytes});
+    found_pack_id_ = pack->first;
+  }
 
   // If anything is wrong with the pack, the caller reads it again and reports that.
-  const base::Result<std::optional<RowView>> row = PackReader({Bucket::key, pack->first, 0, 0, bytes}).next_at_or_after(id);
+  const base::Result<std::optional<RowView>> row = rest_.next_at_or_after(id);
+  found_id_ = row && *row ? (*row)->id : found_pack_id_;
   return row && *row && (*row)->id == id ? std::optional((*row)->value) : std::nullopt;
 }
 
@@ -63,6 +68,7 @@ void RecentPacks::forget(std::uint64_t id) {
 }
 
 void RecentPacks::erase(Packs::iterator pack) {
+  if (pack->first == found_pack_id_) found_pack_id_ = 0;
   bytes_ -= cached_bytes(pack->second.size);
   packs_.erase(pack);
 }

@@ -14,6 +14,7 @@
 #include <string_view>
 
 #include "storage/sqlite/backend.h"
+#include "storage/sqlite/pack_format.h"
 
 namespace sqlite::inline lockstep_internal {
 
@@ -46,6 +47,10 @@ class RecentPacks {
   Packs packs_;             // by the ID under which they are stored
   std::uint64_t hand_ = 0;  // eviction continues at this ID
   std::uint64_t bytes_ = 0;
+  // The rest of the pack behind the row that was found last, because a scan often needs that next.
+  PackReader rest_;
+  std::uint64_t found_id_ = 0;
+  std::uint64_t found_pack_id_ = 0;  // 0: there is no rest
 };
 
 }  // namespace sqlite

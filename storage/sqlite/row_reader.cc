@@ -15,16 +15,16 @@ constexpr std::uint64_t kBytesBesideValue = 16;      // the overhead per row
 }  // namespace
 
 base::Result<std::unique_ptr<RowReader>> RowReader::open(Store& store) {
-  base::Result<Connection> connection = Connection::open(store, kDatabaseFile, Access::read, kRowCacheBytes);
-  if (!connection) return base::fail(connection.error());
-  std::unique_ptr<RowReader> reader(new RowReader(store, std::move(*connection)));
+  base::Result<std::unique_ptr<Reader>> opened = Reader::open(store, kRowCacheBytes, ReadsIn::job);
+  if (!opened) return base::fail(opened.error());
+  std::unique_ptr<RowReader> reader(new RowReader(store, std::move(*opened)));
   if (base::Status begun = reader->begin_transaction(); !begun) return base::fail(begun.error());
   return reader;
 }
 
 base::Status RowReader::begin_transaction() {
-  if (base::Status begun = connection_.run("BEGIN"); !begun) return begun;
-  base::Result<Statement> select = connection_.prepare(meta_read_sql());
+  if (base::Status begun = reader_->begin_transaction(); !begun) return begun;
+  base::Result<Statement> select = reader_->connection().prepare(meta_read_sql());
   if (!select) return base::fail(select.error());
   const base::Result<Meta> meta = read_meta(*select);  // the transaction begins with this
   if (!meta) return base::fail(meta.error());
@@ -37,7 +37,8 @@ base::Status RowReader::begin_transaction() {
 base::Status RowReader::prepare(Bucket bucket, bool has_values) {
   static_cast<void>(finish_pass().has_value());  // after an error, verify() reads that bucket again
   rows_.reset();
-  base::Result<RowCursor> rows = has_values ? RowCursor::open(connection_, bucket) : RowCursor::open_sizes(connection_, bucket);
+  base::Result<RowCursor> rows =
+      has_values ? RowCursor::open(reader_->connection(), bucket) : RowCursor::open_sizes(reader_->connection(), bucket);
   if (!rows) return base::fail(rows.error());
   rows_ = std::move(*rows);
   bucket_ = bucket;
@@ -53,7 +54,7 @@ base::Result<std::optional<RowView>> RowReader::next() {
   if (!rows_) return std::optional<RowView>();
   ASSERT(has_values_);
   std::optional<base::Hash128> sum = std::exchange(pass_sum_, std::nullopt);
-  base::Result<std::optional<RowView>> row = rows_->next(values_);
+  base::Result<std::optional<RowView>> row = rows_->next(reader_->values());
   if (!row) return row;
   if (!*row) {
     rows_.reset();
@@ -72,6 +73,15 @@ base::Result<std::optional<RowSize>> RowReader::next_size() {
   if (row && *row) read_bytes_ += (*row)->value_bytes + kBytesBesideValue;
   if (row && !*row) rows_.reset();
   return row;
+}
+
+// After an error the transaction may be over, so the caller must not read on.
+base::Result<std::optional<std::string_view>> RowReader::read_appended(std::uint64_t id) {
+  if (const std::optional<std::string_view> value = packs_.find(id)) return value;
+  const base::Result<std::optional<RowView>> row = reader_->read_appended(id, packs_);
+  packs_.evict_down_to(kRowCacheBytes);
+  if (!row) return base::fail(row.error());
+  return *row ? std::optional((*row)->value) : std::nullopt;
 }
 
 // The rows that the caller has taken can be verified only together with the rest of their bucket.

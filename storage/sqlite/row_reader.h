@@ -1,4 +1,4 @@
-// storage/sqlite/row_reader.h: reads a consistent snapshot of a store's rows, bucket by bucket, on its own connection.
+// storage/sqlite/row_reader.h: reads a consistent snapshot of a store's rows, bucket by bucket or by ID, on its own connection.
 //
 // Like snapshot_reader.h, it uses one read transaction. The loop opens it, and jobs read from it.
 #pragma once
@@ -10,9 +10,9 @@
 
 #include "core/base/result.h"
 #include "storage/sqlite/backend.h"
-#include "storage/sqlite/connection.h"
+#include "storage/sqlite/reader.h"
 #include "storage/sqlite/row_cursor.h"
-#include "storage/sqlite/value_reader.h"
+#include "storage/sqlite/shm.h"
 
 namespace sqlite::inline lockstep_internal {
 
@@ -27,6 +27,8 @@ class RowReader final : public Rows {
   base::Hash128 state() const { return state_; }
   // The approximate size in the file of the rows read since the last call.
   std::uint64_t take_read_bytes() { return std::exchange(read_bytes_, 0); }
+  // Unlike the others, the loop may call it during a job.
+  void interrupt() { interruption_.set(); }
 
   // Rows
   base::Status begin(Bucket bucket) override;
@@ -34,18 +36,21 @@ class RowReader final : public Rows {
   base::Result<std::optional<RowView>> next() override;
   base::Result<std::optional<RowSize>> next_size() override;
   base::Status verify() override;
+  base::Result<std::optional<std::string_view>> read_appended(std::uint64_t id) override;
+  bool is_interrupted() override { return store_.replay_hook().verdict(interruption_.is_set()); }
 
  private:
-  RowReader(Store& store, Connection connection) : store_(store), connection_(std::move(connection)), values_(store, ReadsIn::job) {}
+  RowReader(Store& store, std::unique_ptr<Reader> reader) : store_(store), reader_(std::move(reader)) {}
   base::Status begin_transaction();
   base::Status prepare(Bucket bucket, bool has_values);
   base::Status finish_pass();
 
   Store& store_;
   // Declared before its statement, which must be destroyed first.
-  Connection connection_;
+  const std::unique_ptr<Reader> reader_;
   std::optional<RowCursor> rows_;  // of bucket_
-  ValueReader values_;
+  RecentPacks packs_;
+  Interruption interruption_;
   Bucket bucket_ = Bucket::key;
   bool has_values_ = false;
   base::EntryId applied_;

@@ -37,6 +37,16 @@ struct IndexLocks {
   unsigned exclusive = 0;
 };
 
+// The loop sets it, and a running job sees that soon. The job must pass what it sees through the replay hook.
+class Interruption {
+ public:
+  void set() { is_set_.store(true, std::memory_order_relaxed); }
+  bool is_set() const { return is_set_.load(std::memory_order_relaxed); }
+
+ private:
+  std::atomic<bool> is_set_{false};
+};
+
 // One store directory of one member, open. Found by its name from the moment it is constructed.
 class Store {
  public:

@@ -17,6 +17,8 @@ class Sources::Pin : public base::ListNode<Pin> {
   Pin(Sources& sources, std::uint64_t bytes, std::uint64_t budget) : sources_(sources), bytes_(bytes), budget_(budget) { sources_.open_.push_back(*this); }
 
   std::uint64_t budget() const { return budget_; }
+  // It reads what it likes, so nothing shows how long it will stay.
+  bool is_open_ended() const { return bytes_ == 0; }
   // True: more than `wal_bytes`. Twice as fast as it has been read `-wal` may have grown: whoever writes may be slowed later.
   bool extend_budget(std::uint64_t wal_bytes) {
     const std::uint64_t most = sources_.options_.snapshot_wal_bytes_max;
@@ -110,6 +112,11 @@ class Sources::RowSource final : public RowSnapshot, public Pin, private io::Job
     return {};
   }
 
+  void interrupt() override {
+    if (reader_ != nullptr) reader_->interrupt();
+  }
+  base::Status status() const override { return is_cut_off_ ? base::fail(why_) : base::Status(); }
+
   void cut_off() override {
     cut_off_for({base::Code::overloaded, "the snapshot was read too slowly: the store's -wal file grew past its limit"});
   }
@@ -143,6 +150,7 @@ class Sources::RowSource final : public RowSnapshot, public Pin, private io::Job
     is_cut_off_ = true;
     why_ = std::move(why);
     unlink();
+    interrupt();
     if (work_ == nullptr) reader_.reset();
     else ++sources_.ending_count_;
   }
@@ -170,7 +178,7 @@ base::Result<std::unique_ptr<Snapshot>> Sources::take(Store& store, bool allows_
   wal_bytes_ = wal_bytes;
   base::Result<std::unique_ptr<SnapshotReader>> reader = SnapshotReader::open(store, allows_volumes);
   if (!reader) return base::fail(reader.error());
-  return std::make_unique<Source>(*this, std::move(*reader), store_bytes, next_budget_);
+  return std::make_unique<Source>(*this, std::move(*reader), store_bytes, budget_of_new_source());
 }
 
 base::Result<std::unique_ptr<RowSnapshot>> Sources::take_rows(Store& store, io::WorkQueue& queue, unsigned times, std::uint64_t store_bytes,
@@ -179,21 +187,31 @@ base::Result<std::unique_ptr<RowSnapshot>> Sources::take_rows(Store& store, io::
   const Call call(store);
   base::Result<std::unique_ptr<RowReader>> reader = RowReader::open(store);
   if (!reader) return base::fail(reader.error());
-  return std::make_unique<RowSource>(*this, store, queue, std::move(*reader), times * store_bytes, next_budget_);
+  const std::uint64_t budget = times > 0 ? budget_of_new_source() : options_.snapshot_wal_bytes_max;
+  return std::make_unique<RowSource>(*this, store, queue, std::move(*reader), times * store_bytes, budget);
 }
 
-bool Sources::cut_off(std::uint64_t wal_bytes) {
+// What an open-ended source has let `-wal` grow to does not count.
+std::uint64_t Sources::budget_of_new_source() {
+  bool has_open_ended = false;
+  open_.visit([&has_open_ended](const Pin& pin) { has_open_ended = has_open_ended || pin.is_open_ended(); });
+  return std::min(next_budget_ + (has_open_ended ? wal_bytes_ : 0), options_.snapshot_wal_bytes_max);
+}
+
+bool Sources::cut_off(std::uint64_t wal_bytes, bool needs_cleaning) {
   wal_bytes_ = wal_bytes;
   bool has_cut = false;
   base::IntrusiveList<Pin> kept;
   while (!open_.is_empty()) {
     Pin& source = open_.pop_front();
-    if (wal_bytes < source.budget() || source.extend_budget(wal_bytes)) {
+    const bool gives_way = needs_cleaning && source.is_open_ended();
+    if (!gives_way && (wal_bytes < source.budget() || source.extend_budget(wal_bytes))) {
       kept.push_back(source);
       continue;
     }
     source.cut_off();
     has_cut = true;
+    if (source.is_open_ended()) continue;
     // Not twice for two that had the same.
     next_budget_ = std::max(next_budget_, std::min(2 * source.budget(), options_.snapshot_wal_bytes_max));
   }

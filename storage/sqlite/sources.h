@@ -28,7 +28,8 @@ class Sources {
 
   // `store_bytes`: of the pages in use, from which follows about how much there is to read.
   base::Result<std::unique_ptr<Snapshot>> take(Store& store, bool allows_volumes, std::uint64_t store_bytes, std::uint64_t wal_bytes);
-  // The same for jobs on `queue`, which outlives their work. All rows are to be read `times`.
+  // The same for jobs on `queue`, which outlives their work. All rows are to be read `times`. With 0 nothing shows the
+  // progress, so the source gets the maximum at once.
   base::Result<std::unique_ptr<RowSnapshot>> take_rows(Store& store, io::WorkQueue& queue, unsigned times, std::uint64_t store_bytes,
                                                        std::uint64_t wal_bytes);
   bool is_empty() const { return open_.is_empty() && ending_count_ == 0; }
@@ -36,8 +37,9 @@ class Sources {
   std::size_t count();
   // Jobs are under way.
   bool is_working() const { return work_count_ > 0; }
-  // Those that have used up their budget by now; true if there were any. Does not run the callback.
-  bool cut_off(std::uint64_t wal_bytes);
+  // Those that have used up their budget by now; true if there were any. Does not run the callback. With `needs_cleaning`, the
+  // store is short of space that it cannot reclaim beside a source, so those that show no progress go too.
+  bool cut_off(std::uint64_t wal_bytes, bool needs_cleaning);
   // Those that stand in the way of others; the next ones get no more for that. Likewise.
   void cut_off_all();
   // The store closes: nobody begins another job.
@@ -48,6 +50,7 @@ class Sources {
   class Source;
   class RowSource;
   void on_read_to_end();
+  std::uint64_t budget_of_new_source();
 
   const BackendOptions& options_;
   const io::Callback on_source_gone_;

@@ -34,6 +34,7 @@ class Ledger : public lockstep::Service {
   Ledger() : Service("ledger.Ledger") {
     method("Post", &Ledger::post);
     method("Audit", &Ledger::audit);
+    method("Sum", &Ledger::sum).long_read();
   }
 
  private:
@@ -83,16 +84,31 @@ class Ledger : public lockstep::Service {
     Totals totals;
     for (const auto& [id, account] : accounts_.from(request.first_id())) {
       if (!is_in_range(request, id)) break;
-      totals.set_accounts(totals.accounts() + 1);
-      totals.set_debits(totals.debits() + account.debits());
-      totals.set_credits(totals.credits() + account.credits());
+      add(totals, account);
     }
     for (const auto& [id, transfer] : transfers_.from(request.first_id())) {
       if (!is_in_range(request, id)) break;
-      totals.set_transfers(totals.transfers() + 1);
-      totals.set_amounts(totals.amounts() + transfer.amount());
+      add(totals, transfer);
     }
     return totals;
+  }
+
+  Totals sum(const SumRequest&) const {
+    Totals totals;
+    for (const auto& [id, account] : accounts_) add(totals, account);
+    for (const auto& [id, transfer] : transfers_) add(totals, transfer);
+    return totals;
+  }
+
+  static void add(Totals& totals, const Account& account) {
+    totals.set_accounts(totals.accounts() + 1);
+    totals.set_debits(totals.debits() + account.debits());
+    totals.set_credits(totals.credits() + account.credits());
+  }
+
+  static void add(Totals& totals, const Transfer& transfer) {
+    totals.set_transfers(totals.transfers() + 1);
+    totals.set_amounts(totals.amounts() + transfer.amount());
   }
 
   lockstep::Table<std::uint64_t, Account> accounts_{this, "accounts"};

@@ -21,6 +21,7 @@ class LedgerModel : public lockstep::Service {
   LedgerModel() : Service("ledger.Ledger") {
     method("Post", &LedgerModel::post);
     method("Audit", &LedgerModel::audit);
+    method("Sum", &LedgerModel::sum);
   }
 
  private:
@@ -80,6 +81,18 @@ class LedgerModel : public lockstep::Service {
         totals.set_amounts(totals.amounts() + transfers_[position->second].amount);
       }
     }
+    return totals;
+  }
+
+  Totals sum(const SumRequest&) const {
+    Totals totals;
+    totals.set_accounts(accounts_.size());
+    totals.set_transfers(transfers_.size());
+    for (const auto& [id, account] : accounts_) {
+      totals.set_debits(totals.debits() + account.debits);
+      totals.set_credits(totals.credits() + account.credits);
+    }
+    for (const TransferRow& transfer : transfers_) totals.set_amounts(totals.amounts() + transfer.amount);
     return totals;
   }
 

@@ -26,6 +26,7 @@ struct LedgerSimulation : lockstep::Simulation<Ledger> {
       request.set_id_count(client.between(1U, 2U));
       static_cast<void>(client.call<Totals>("Audit", request));  // the model knows the response
     });
+    action("sum", 1, [](lockstep::TestClient& client) { static_cast<void>(client.call<Totals>("Sum", SumRequest())); });
     always("the accounts add up to the transfers", [](const Ledger& ledger) {
       std::uint64_t amounts = 0;
       for (const auto& [id, transfer] : ledger.transfers_) amounts += transfer.amount();

@@ -20,7 +20,7 @@ from ._failover import RETRY_PAUSE, Failover
 from ._options import Member, Metadata
 
 # A call that waits looks like a member that hangs, so each attempt has a timeout, and the next one goes to the next member. Each attempt
-# that times out doubles the timeout for the rest of the call.
+# that times out doubles the timeout for the rest of the call. The attempts of a long read have no timeout.
 ATTEMPT_TIMEOUT_MIN = 3.0
 ATTEMPT_TIMEOUT_MAX = 12.0
 
@@ -28,6 +28,7 @@ ATTEMPT_TIMEOUT_MAX = 12.0
 SESSION_EXPIRED = 'lockstep: the session has expired, or this client did not open it; call lockstep.Sessions/Open for a new one'
 FOREIGN_POSITION = ('lockstep: the position is from another cluster, or from before a restore; '
                     'drop what you have read, and call again without it')
+ATTEMPT_TOO_BRIEF = 'lockstep: this is a long read; send it with its whole deadline, and without lockstep-brief'
 
 
 @dataclass
@@ -43,6 +44,7 @@ class _Call:
     deadline: float
     attempt_began_at: float = 0
     attempt_timeout: float = ATTEMPT_TIMEOUT_MIN
+    is_long: bool = False
     last_failure: str = ''
 
     def remaining(self) -> float:
@@ -153,6 +155,9 @@ class Caller:
             if not self._connect(call):
                 continue
             attempt = self._send(call, path, request, headers)
+            if not call.is_long and _is_precondition(attempt, ATTEMPT_TOO_BRIEF):
+                call.is_long = True
+                continue
             if attempt.outcome is Outcome.RESULT:
                 self._silence = 0
                 return attempt, is_in_doubt
@@ -185,9 +190,13 @@ class Caller:
 
     def _send(self, call: _Call, path: str, request: bytes, headers: Metadata) -> Attempt:
         assert self._connection is not None
-        timeout = min(call.attempt_timeout, call.remaining())
+        timeout = call.attempt_timeout
         if self._session:
             timeout = min(timeout, max(self._session.timeout / 4, 1))  # The attempts of a waiting call keep its session alive.
+        if call.is_long or call.remaining() <= timeout:
+            timeout = call.remaining()
+        else:
+            headers += (('lockstep-brief', 'true'),)
         attempt = self._connection.unary(path, request, self._metadata() + headers, timeout)
         for name, value in attempt.metadata:
             # Calls follow each other, and none sees an older state than its predecessor.

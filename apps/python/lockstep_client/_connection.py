@@ -108,8 +108,9 @@ class Connection:
 
     def unary(self, path: str, request: bytes, metadata: Metadata, timeout: float) -> Attempt:
         deadline = time.monotonic() + timeout
+        limit = timeout if timeout < 1e8 else None  # grpcio's deadlines overflow.
         try:
-            response, call = self._channel.unary_unary(path).with_call(request, metadata=metadata, timeout=timeout)
+            response, call = self._channel.unary_unary(path).with_call(request, metadata=metadata, timeout=limit)
         except grpc.RpcError as failed:
             return _failed_attempt(failed, deadline)
         return Attempt(Outcome.RESULT, response=response or b'', metadata=_metadata_of(call))

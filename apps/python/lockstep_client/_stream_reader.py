@@ -1,6 +1,6 @@
 """Reads one stream on a thread, and resumes it on another member after a failure, by the rules of core/service/client/stream_client.cc.
 
-Invariant: the request continues behind the last message received. For a cursor it has that message's position. A live query begins again
+Invariant: each attempt continues behind the last message received. For a cursor it has that message's position. A live query begins again
 with a linearizable read, so it cannot go back. A member of a restored cluster refuses to resume either.
 
 A quiet stream looks like a member that hangs, so a second thread then calls the member's health service.
@@ -53,10 +53,11 @@ class StreamReader:
         self._metadata = metadata()
         # After the messages comes an exception, or None for the status OK.
         self._items: queue.SimpleQueue[Message | Exception | None] = queue.SimpleQueue()
-        self._free_slots = threading.Semaphore(_UNREAD_MAX)
+        self._has_room = threading.Event()
         self._closed = threading.Event()
         self._call: Any = None  # grpcio's
-        self._last_message: bytes | None = None  # kept only for a live query
+        self._last_message: bytes | None = None
+        self._position_field: str | None = None  # set for a cursor
         self._history = ''  # the last member's `lockstep-position`
         self._heard_at = 0.0
         self._is_silent = False  # The watchdog has cancelled the call.
@@ -67,7 +68,8 @@ class StreamReader:
     def take(self, timeout: float | None) -> Message | Exception | None:
         """Raises queue.Empty after the timeout."""
         item = self._items.get(timeout=timeout)
-        self._free_slots.release()
+        if not self._has_room.is_set() and self._items.qsize() <= _UNREAD_MAX // 2:
+            self._has_room.set()
         return item
 
     def close(self) -> None:
@@ -76,7 +78,7 @@ class StreamReader:
             return
         self._closed.set()
         self._items.put(None)
-        self._free_slots.release()
+        self._has_room.set()
         if call := self._call:
             call.cancel()
 
@@ -102,6 +104,8 @@ class StreamReader:
             connection.close()
 
     def _read(self, connection: Connection) -> str:
+        if self._position_field is not None and self._last_message is not None:
+            _copy_position(self._parse(self._last_message), self._request, self._position_field)
         history = (('lockstep-position', self._history),) if self._history else ()
         call = self._call = connection.open_stream(self._path, self._request.SerializeToString(), (*self._metadata, *history))
         if self._closed.is_set():
@@ -111,7 +115,9 @@ class StreamReader:
         threading.Thread(target=self._watch, args=(connection, call, ended), name='lockstep stream watchdog', daemon=True).start()
         try:
             for message in call:
-                self._on_message(message, dict(call.initial_metadata()).get('lockstep-cursor'))
+                if self._last_message is None:
+                    self._position_field = dict(call.initial_metadata()).get('lockstep-cursor')
+                self._on_message(message)
                 if self._closed.is_set():
                     break
             return ''
@@ -130,21 +136,26 @@ class StreamReader:
         finally:
             ended.set()
 
-    def _on_message(self, message: bytes, position_field: str | None) -> None:
+    def _on_message(self, message: bytes) -> None:
         self._on_sign_of_life()
-        if position_field is None:
-            # A resumed live query begins with its current response, which the client may have already.
-            if message == self._last_message:
-                return
-            self._last_message = message
+        # A resumed live query begins with its current response, which the client may have already.
+        if self._position_field is None and message == self._last_message:
+            return
         try:
             response = self._parse(message)
         except DecodeError as error:
             raise failure(grpc.StatusCode.INTERNAL, f'a message of the stream is not valid: {error}') from None
-        if position_field is not None:
-            _copy_position(response, self._request, position_field)
-        self._free_slots.acquire()
+        if self._position_field is not None and self._last_message is None:
+            _copy_position(response, self._request, self._position_field)  # It checks the types.
+        self._last_message = message
         self._items.put(response)
+        if self._items.qsize() >= _UNREAD_MAX:
+            self._wait_for_room()
+
+    def _wait_for_room(self) -> None:
+        self._has_room.clear()
+        if self._items.qsize() >= _UNREAD_MAX and not self._closed.is_set():
+            self._has_room.wait()
 
     def _on_sign_of_life(self) -> None:
         self._failover.forget_failures()

@@ -112,6 +112,9 @@ void Client::send() {
   options.metadata = metadata_;
   options.deadline = world_.clock.now() + timeout;
   if (call_->deadline) options.deadline = std::min(options.deadline, call_->deadline);
+  const bool is_of_method = call_->step == Step::request || call_->step == Step::stale_read || call_->step == Step::read;
+  if (call_->is_long || call_->step == Step::once) options.deadline = call_->deadline;
+  else if (is_of_method && options.deadline != call_->deadline) options.metadata.emplace_back(kBriefHeader, "true");
   switch (call_->step) {
     case Step::close_session: {
       lockstep::CloseSessionRequest request;
@@ -127,8 +130,8 @@ void Client::send() {
       options.metadata.emplace_back(kStaleHeader, "true");
       if (!position_.empty()) options.metadata.emplace_back(kPositionHeader, position_);
       return channel_->unary(call_->path, call_->request, options, *this);
-    case Step::read: return channel_->unary(call_->path, call_->request, options, *this);
-    case Step::once: options.deadline = call_->deadline; return channel_->unary(call_->path, call_->request, options, *this);
+    case Step::read:
+    case Step::once: return channel_->unary(call_->path, call_->request, options, *this);
   }
 }
 
@@ -139,6 +142,8 @@ void Client::on_metadata(std::string_view name, std::string_view value) {
 }
 
 void Client::on_status(const rpc::Status& status) {
+  if (status.code == StatusCode::failed_precondition && status == attempt_too_brief() && !std::exchange(call_->is_long, true))
+    return pause({});
   const bool has_timed_out = is_attempt_timeout(status);
   const bool is_result = !has_timed_out && !is_retryable(status, is_error_marked_);
   if (is_result || call_->step == Step::once) return on_result(status);

@@ -34,7 +34,7 @@ class Client final : private rpc::ClientCall, private rpc::ChannelListener {
   using Callback = std::function<void(rpc::Status status, std::string response)>;
 
   // A call that waits looks like a member that hangs, so each attempt has a timeout, and the next one goes to the next
-  // member. Each attempt that times out doubles the timeout for the rest of the call.
+  // member. Each attempt that times out doubles the timeout for the rest of the call. The attempts of a long read have no timeout.
   static constexpr base::Duration kAttemptTimeoutMin = std::chrono::seconds(3);
   static constexpr base::Duration kAttemptTimeoutMax = std::chrono::seconds(12);
 
@@ -95,6 +95,7 @@ class Client final : private rpc::ClientCall, private rpc::ChannelListener {
     Stage stage = Stage::pausing;
     base::Instant attempt_began_at = {};
     base::Duration attempt_timeout = kAttemptTimeoutMin;
+    bool is_long = false;
     bool is_in_doubt = false;  // an earlier attempt of the request may have had an effect
     std::string last_failure = {};
     std::string response = {};

@@ -1,9 +1,14 @@
 #include "core/service/engine/cursor.h"
 
+#include <cstdint>
 #include <memory>
+#include <string_view>
+#include <utility>
 #include <variant>
 
 #include <google/protobuf/descriptor.h>
+#include <google/protobuf/io/coded_stream.h>
+#include <google/protobuf/wire_format_lite.h>
 
 #include "lockstep/encoding.h"
 
@@ -18,6 +23,23 @@ bool can_hold_position(const FieldDescriptor& field) {
   const FieldDescriptor::CppType type = field.cpp_type();
   return !field.is_repeated() && (type == FieldDescriptor::CPPTYPE_INT64 || type == FieldDescriptor::CPPTYPE_UINT64 ||
                                   type == FieldDescriptor::CPPTYPE_STRING || type == FieldDescriptor::CPPTYPE_MESSAGE);
+}
+
+// A service's constructor has made protobuf write maps in order. Unlike SerializeAsString(), this accepts a missing required field.
+std::string serialized(const Message& message) { return message.SerializePartialAsString(); }
+
+std::string without_field(std::string_view message, int number) {
+  using google::protobuf::internal::WireFormatLite;
+  google::protobuf::io::CodedInputStream input(reinterpret_cast<const std::uint8_t*>(message.data()), static_cast<int>(message.size()));
+  std::string rest;
+  for (std::size_t begin = 0; begin < message.size();) {
+    const std::uint32_t tag = input.ReadTag();
+    if (!WireFormatLite::SkipField(&input, tag)) return rest.append(message.substr(begin));
+    const auto end = static_cast<std::size_t>(input.CurrentPosition());
+    if (WireFormatLite::GetTagFieldNumber(tag) != number) rest.append(message.substr(begin, end - begin));
+    begin = end;
+  }
+  return rest;
 }
 
 }  // namespace
@@ -50,25 +72,26 @@ void copy_position(const Message& from, Message& to, const std::string& field) {
   else writer.MutableMessage(&to, target)->CopyFrom(reader.GetMessage(from, source));
 }
 
-Outcome run_cursor(const Method& method, Write& at, Message& request, std::string& response) {
-  const std::unique_ptr<Message> changed(request.New());
+Outcome run_cursor(const Method& method, Write& at, Message& request, std::string& response, std::string& moved) {
+  const auto misuse = [&method](const std::string& what) { return Error{Code::internal, "lockstep: the cursor " + method.name + what}; };
   const std::unique_ptr<Message> message(method.response->New());
-  changed->CopyFrom(request);
-  Outcome outcome = method.cursor(at, *changed, *message);
+  const std::string before = serialized(request);
+  Outcome outcome = method.cursor(at, request, *message);
+  if (method.is_long && std::holds_alternative<Wait>(outcome)) return misuse(" is a long read, so it must return End() instead of waiting");
   if (!is_success(outcome) && !std::holds_alternative<Skip>(outcome)) return outcome;
+
   const std::string& field = method.position_field;
-  const std::string before = encode(request, FieldOrder::unknown_last);
-  const std::string after = encode(*changed, FieldOrder::unknown_last);
-  if (after == before) {
-    return Error{Code::internal, "lockstep: the cursor " + method.name + " did not move; it must change `" + field + "` in its request"};
+  std::string after = serialized(request);
+  if (after == before) return misuse(" did not move; it must change `" + field + "` in its request");
+  const int number = request.GetDescriptor()->FindFieldByName(field)->number();
+  if (without_field(after, number) != without_field(before, number)) {
+    return misuse(" changed more of its request than `" + field +
+                  "`, so it could not be resumed; make that field a message with all of its state");
   }
-  copy_position(*changed, request, field);
-  if (after != encode(request, FieldOrder::unknown_last)) {
-    return Error{Code::internal, "lockstep: the cursor " + method.name + " changed more of its request than `" + field +
-                                     "`, so it could not be resumed; make that field a message with all of its state"};
-  }
+  moved = std::move(after);
+  if (!is_success(outcome)) return outcome;
   copy_position(request, *message, field);
-  if (is_success(outcome)) append_message(response, *message, FieldOrder::unknown_last);
+  append_message(response, *message, FieldOrder::unknown_last);
   return outcome;
 }
 

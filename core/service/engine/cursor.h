@@ -18,8 +18,8 @@ std::string check_position(const google::protobuf::Descriptor& request, const go
 // Requires: check_position() accepts the two types, in either order.
 void copy_position(const google::protobuf::Message& from, google::protobuf::Message& to, const std::string& field);
 
-// Runs one step of the cursor, and on success appends the serialized message to `response`. The position in `request` changes only after a
-// success or a Skip.
-Outcome run_cursor(const Method& method, Write& at, google::protobuf::Message& request, std::string& response);
+// Runs one step of the cursor, and on success appends the serialized message to `response`. After a success or a Skip, `request` is that of
+// the next step, and `moved` has it serialized. Otherwise `moved` is unchanged, and `request` is of no further use.
+Outcome run_cursor(const Method& method, Write& at, google::protobuf::Message& request, std::string& response, std::string& moved);
 
 }  // namespace lockstep::detail

@@ -142,6 +142,7 @@ void RawIndex::add_index(const void* table, IndexDefinition index) {
 
 std::optional<std::string> RawIndex::next_entry(const KeyRange& range, const std::optional<std::string>& entry) const {
   Rows& all = rows();
+  if (all.is_abandoned) leave_handler();  // the index may lack its changes
   const IndexDefinition& index = definition_.indexes[position_];
   if (entry || (require_complete(definition_, index) && require_migrated(definition_, index))) return range.next(all, id_, entry);
   if (definition_.reads_may_throw) leave_handler();

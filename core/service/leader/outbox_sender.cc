@@ -1,6 +1,7 @@
 #include "core/service/leader/outbox_sender.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "core/base/assert.h"
@@ -21,7 +22,7 @@ namespace {
 constexpr base::Duration kHeldRequestDelay = std::chrono::seconds(1);
 constexpr std::size_t kFailureBytesMax = 500;
 constexpr base::Duration kWarningInterval = std::chrono::seconds(10);
-constexpr std::uint64_t kPiecesPerThread = 4;  // about as long as starting one
+constexpr std::uint64_t kPiecesPerThread = 4;  // about as long as starting one, which the first attempts need
 
 // What an attempt's thread returns: one of these bytes, and then the response or the error's text.
 constexpr char kDelivered = 'r';
@@ -35,6 +36,8 @@ void OutboxSender::on_leader(base::MemberId leader) {
     if (attempt.stage == Stage::calling) attempt.stage = Stage::overdue;
   }
   attempts_.remove_if([](const Attempt& attempt) { return attempt.stage != Stage::overdue; });
+  overdue_count_ = attempts_.size();
+  resting_count_ = 0;
   retries_.clear();
   newest_.clear();
   timer_.disarm();
@@ -46,6 +49,7 @@ void OutboxSender::stop() {
   is_stopped_ = true;
   on_leader(base::MemberId::none);
   attempts_.clear();
+  overdue_count_ = 0;
 }
 
 void OutboxSender::schedule_deliveries() {
@@ -73,10 +77,22 @@ std::size_t OutboxSender::count_attempts(const std::function<bool(const Attempt&
   return static_cast<std::size_t>(std::count_if(attempts_.begin(), attempts_.end(), std::cref(counts)));
 }
 
+void OutboxSender::set_stage(Attempt& attempt, Stage stage) {
+  if (attempt.stage == Stage::overdue) --overdue_count_;
+  if (attempt.stage == Stage::resting) --resting_count_;
+  attempt.stage = stage;
+  if (stage == Stage::overdue) ++overdue_count_;
+  if (stage == Stage::resting) ++resting_count_;
+}
+
+void OutboxSender::erase(Attempt& attempt) {
+  set_stage(attempt, Stage::calling);
+  attempts_.erase(attempt.position);
+}
+
 bool OutboxSender::has_slot() const {
-  const std::size_t overdue = count_attempts([](const Attempt& one) { return one.stage == Stage::overdue; });
-  const std::size_t resting = count_attempts([](const Attempt& one) { return one.stage == Stage::resting; });
-  return attempts_.size() - overdue - resting < outbox_.options.in_flight_max && overdue < context_.limits.overdue_attempts_max;
+  return attempts_.size() - overdue_count_ - resting_count_ < outbox_.options.in_flight_max &&
+         overdue_count_ < context_.limits.overdue_attempts_max;
 }
 
 bool OutboxSender::has_slot_for_retry() const {
@@ -86,9 +102,9 @@ bool OutboxSender::has_slot_for_retry() const {
 
 // Whether the request has hung or crashed too often for another attempt now.
 bool OutboxSender::must_wait(const Request& request) const {
-  const std::size_t overdue = count_attempts([](const Attempt& one) { return one.stage == Stage::overdue; });
-  const std::size_t own = count_attempts([&](const Attempt& one) { return one.stage == Stage::overdue && one.request.row == request.row; });
-  if (own >= context_.limits.overdue_attempts_per_request_max || (own > 0 && overdue >= context_.limits.overdue_attempts_max / 2))
+  const auto is_own = [&](const Attempt& one) { return one.stage == Stage::overdue && one.request.row == request.row; };
+  const std::size_t own = overdue_count_ > 0 ? count_attempts(is_own) : 0;
+  if (own >= context_.limits.overdue_attempts_per_request_max || (own > 0 && overdue_count_ >= context_.limits.overdue_attempts_max / 2))
     return true;
   const CrashTables crashes = context_.machine.crash_tables();
   return crashes.has_crashes() && crashes.crashes_of(name()).refuses(request_hash({}, request.row));
@@ -118,11 +134,12 @@ void OutboxSender::on_timer() {
     if (!request) break;
     if (const base::Status started = start(std::move(*request)); !started) return context_.failure.on_read_failed(started.error());
   }
-  if (has_slot_for_retry() && !retries_.empty()) wake_at(retries_.begin()->first);
+  if (!retries_.empty() && has_slot_for_retry()) wake_at(retries_.begin()->first);
 }
 
 void OutboxSender::advance_attempts() {
-  attempts_.remove_if([this](const Attempt& attempt) { return attempt.stage == Stage::resting && attempt.until <= now(); });
+  resting_count_ -=
+      attempts_.remove_if([this](const Attempt& attempt) { return attempt.stage == Stage::resting && attempt.until <= now(); });
   for (Attempt& attempt : attempts_) {
     if (attempt.stage == Stage::overdue || attempt.stage == Stage::proposed) continue;
     if (attempt.until > now()) wake_at(attempt.until);
@@ -159,6 +176,7 @@ base::Status OutboxSender::start(Request request) {
   context_.loop.budget().pay(io::Work::piece_parsed, kPiecesPerThread);
   context_.loop.budget().pay(io::Work::kilobyte, row->request.size() / 1024);
   Attempt& attempt = attempts_.emplace_back(*this, std::move(request));
+  attempt.position = std::prev(attempts_.end());
   attempt.key = row->key;
   attempt.until = now() + outbox_.options.timeout;
   attempt.is_suspect = is_suspect;
@@ -207,14 +225,14 @@ void OutboxSender::fail(Attempt& attempt, Stage next, std::string_view why) {
   backoff -= base::Duration(io::below(draw, static_cast<std::uint64_t>(backoff.count()) / 4 + 1));
   retries_.emplace(now() + std::max(backoff, options.backoff_min),
                    Request{attempt.request.row, attempt.request.attempt + 1, attempt.request.since});
-  attempt.stage = next;
+  set_stage(attempt, next);
   const bool is_retry = attempt.request.attempt > 1;
   attempt.until = now() + (is_retry ? std::min(options.backoff_min, context_.config.heartbeat_interval) : base::Duration());
   wake_at(now());
 }
 
 void OutboxSender::propose(Attempt& attempt) {
-  attempt.stage = Stage::proposed;
+  set_stage(attempt, Stage::proposed);
   const bool is_paused = context_.machine.alarms().is_active(etcdserverpb::CORRUPT) ||
                          context_.machine.crash_tables().is_disabled(name(), HandlerRole::uncalled);
   const bool may_grow = context_.allows(Growth::reserve, attempt.lacks_space ? attempt.response.size() : 0);
@@ -235,14 +253,14 @@ void OutboxSender::on_applied(Attempt& attempt, const Answer& answer) {
 }
 
 void OutboxSender::defer(Attempt& attempt) {
-  attempt.stage = Stage::deferred;
+  set_stage(attempt, Stage::deferred);
   note_trouble(attempt.request, "its result cannot be applied yet");
   attempt.until = now() + context_.config.heartbeat_interval;
   wake_at(attempt.until);
 }
 
 void OutboxSender::remove(Attempt& attempt) {
-  attempts_.remove_if([&attempt](const Attempt& other) { return &other == &attempt; });
+  erase(attempt);
   wake_at(now());
 }
 
@@ -261,7 +279,7 @@ OutboxSender::Trouble OutboxSender::trouble() const {
   const Tables& tables = context_.machine.tables();
   const std::size_t size = tables.size(outbox_.table);
   if (!term_ || size == 0 || context_.machine.is_dropped(name())) return {};
-  if (count_attempts([](const Attempt& one) { return one.stage == Stage::overdue; }) >= context_.limits.overdue_attempts_max) {
+  if (overdue_count_ >= context_.limits.overdue_attempts_max) {
     return {size, "too many calls of its function have not returned", true};
   }
   const auto is_late = [](const Attempt& one) {

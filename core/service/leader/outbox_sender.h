@@ -69,6 +69,7 @@ class OutboxSender final {
     OutboxSender& sender;
     const Request request;
     std::string key;  // lockstep::Delivery::key
+    std::list<Attempt>::iterator position;
     Stage stage = Stage::calling;
     base::Instant until;  // the end of the stages calling, resting and deferred
     std::unique_ptr<io::ExternalCall> call;
@@ -83,6 +84,8 @@ class OutboxSender final {
   bool has_slot() const;
   bool has_slot_for_retry() const;
   std::size_t count_attempts(const std::function<bool(const Attempt&)>& counts) const;
+  void set_stage(Attempt& attempt, Stage stage);
+  void erase(Attempt& attempt);
   bool must_wait(const Request& request) const;
   std::optional<std::string> next_row() const;
   std::optional<Request> take_request();
@@ -105,6 +108,8 @@ class OutboxSender final {
   std::optional<base::Term> term_;  // that this member leads
   bool is_stopped_ = false;
   std::list<Attempt> attempts_;
+  std::size_t overdue_count_ = 0;
+  std::size_t resting_count_ = 0;
   std::string newest_;  // the last row that had a first attempt in this term
   std::multimap<base::Instant, Request> retries_;
   bool prefers_retry_ = false;  // new requests and retries take turns

@@ -15,12 +15,19 @@ void CallContext::move_exception_text_to_log(std::string_view handler, Answer& a
   answer = Answer::decode(std::string(answer.encoded_without_quotation()));
 }
 
-Answer CallContext::read(std::size_t method, std::string& request, std::string_view caller) {
+rpc::Status CallContext::status_of_long(std::size_t method, Answer error) const {
+  if (error.quotes_exception()) move_exception_text_to_log(machine.schema().definition().methods[method].name, error);
+  return error.status();
+}
+
+std::optional<Answer> CallContext::read(std::size_t method, std::string& request, std::string_view caller, RowFetch& fetch) {
+  if (fetch.is_fetching()) return std::nullopt;
   if (is_stopped) return Answer::error(status_of(node::ErrorId::stopped));
   if (node::is_concerned_by_alarm(machine)) return Answer::error(status_of(node::ErrorId::corrupt));
   const Method& own = machine.schema().definition().methods[method];
   if (own.until <= machine.header().version) return Answer::error(method_retired(own.name));
-  base::Result<Answer> answer = machine.handlers().read(method, request, caller);
+  base::Result<Answer> answer = machine.handlers().read(method, request, caller, &fetch);
+  if (machine.fetch_cold_rows(fetch)) return std::nullopt;
   if (answer && answer->quotes_exception()) move_exception_text_to_log(own.name, *answer);
   if (answer) return std::move(*answer);
   failure.on_read_failed(answer.error());

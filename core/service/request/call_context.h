@@ -7,16 +7,19 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "core/node/request/context.h"
 #include "core/node/request/slice_queue.h"
 #include "core/service/batch_limits.h"
+#include "core/service/long/long_reads.h"
 #include "core/service/protocol.h"
 #include "core/service/request/callers.h"
 #include "core/service/request/cluster_room.h"
 #include "core/service/request/credential_checks.h"
 #include "core/service/request/held_calls.h"
 #include "core/service/request/known_time.h"
+#include "core/service/request/shared_steps.h"
 #include "core/service/request/waiters.h"
 #include "core/service/state/machine.h"
 
@@ -24,14 +27,17 @@ namespace service::inline lockstep_internal {
 
 struct CallContext : node::Context {
   // `parts` refers to the same machine.
-  CallContext(const node::MemberParts& parts, Machine& its_machine, Callers& its_callers)
-      : Context{parts, its_callers}, machine(its_machine), callers(its_callers) {}
+  CallContext(const node::MemberParts& parts, Machine& its_machine, Callers& its_callers, lockstep::ServiceFactory make_service)
+      : Context{parts, its_callers}, machine(its_machine), callers(its_callers), long_reads(*this, its_machine, std::move(make_service)) {}
 
   // Whether this member has had no leader for longer than an election takes.
   bool is_cut_off() const { return leaderless_since && world.clock.now() - *leaderless_since > 3 * config.election_timeout; }
 
-  // Runs a read handler as Machine::read() does, if this member may serve reads now. Every failure is returned as an answer.
-  Answer read(std::size_t method, std::string& request, std::string_view caller);
+  // Runs a read handler as HandlerRunner::read() does, if this member may serve reads now. Every failure is returned as an answer. Returns
+  // nullopt if the handler must run again after `fetch`.
+  std::optional<Answer> read(std::size_t method, std::string& request, std::string_view caller, RowFetch& fetch);
+  // The status for an error of a long read.
+  rpc::Status status_of_long(std::size_t method, Answer error) const;
   // An exception may quote rows that the caller must not read, so only the log gets its text. Requires: answer.quotes_exception().
   void move_exception_text_to_log(std::string_view handler, Answer& answer) const;
   // The error for a method that the cluster does not have yet.
@@ -56,6 +62,8 @@ struct CallContext : node::Context {
   CredentialChecks credentials{world, callers, machine.schema().definition().authenticator.has_value()};
   ClusterRoom disks{*this};
   HeldCalls held{*this, waiters, credentials};
+  SharedSteps shared_steps;
+  LongReads long_reads;
 };
 
 }  // namespace service

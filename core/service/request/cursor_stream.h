@@ -3,7 +3,11 @@
 //   queued for a slice, in which it runs its handler again and again
 //   parked, until a row changes that its handler has read
 //   blocked, until its client has read its messages
+//   waiting for cold rows, or for the next messages of its long read
 #pragma once
+
+#include <memory>
+#include <optional>
 
 #include "core/node/pool.h"
 #include "core/service/request/stream.h"
@@ -17,12 +21,19 @@ class CursorStream final : public Stream, private node::Sliced, private Waiter {
  private:
   void on_running() override;
   void on_ended() override;
-  void on_room() override { context_.slices.add(*this); }
-  void on_woken() override { context_.slices.add(*this); }
+  void on_room() override { schedule(); }
+  void on_woken() override { schedule(); }
   void run_slice() override;
   std::uint64_t connection() const override { return call_->connection(); }
+  void schedule();
+  // Returns null if the stream must wait for cold rows. The result is valid until the next step of any cursor.
+  const Answer* take_step(bool may_share, std::optional<Answer>& own);
+  void send_long_answers();
 
   node::Pool<CursorStream>& pool_;
+  bool is_running_ = false;
+  RowFetch fetch_{context_.limits, [this] { schedule(); }};
+  std::unique_ptr<LongRead> long_;
 };
 
 }  // namespace service

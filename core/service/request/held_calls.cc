@@ -18,18 +18,18 @@ constexpr int kUnansweredLooksMax = 3;
 
 // A write that is not watched has been proposed, so only its entry can decide its result.
 void HeldCall::Check::on_credentials_rejected(const rpc::Status& status) {
-  if (!call.is_linked()) return;
+  if (!call.is_linked() && !call.needs_no_leader_) return;
   call.unlink();
   call.on_cut_off(status);
 }
 
 std::optional<rpc::Status> HeldCalls::hold(HeldCall& call, const rpc::CallContext& rpc_call, std::string_view caller,
-                                           std::size_t request_bytes) {
+                                           std::size_t request_bytes, bool has_other_limit) {
   if (context_.is_stopping) return status_of(node::ErrorId::stopped);
   const std::uint64_t bytes = kHeldCallBytes + request_bytes;
   if (bytes > call.bytes_) {
     context_.held_bytes += bytes - std::exchange(call.bytes_, bytes);
-    if (context_.held_bytes + waiters_.bytes() > context_.tuning.held_call_bytes) {
+    if (!has_other_limit && context_.held_bytes + waiters_.bytes() > context_.tuning.held_call_bytes) {
       return failure(rpc::StatusCode::unavailable, "too many calls are waiting on this member; try again later");
     }
   }
@@ -39,7 +39,13 @@ std::optional<rpc::Status> HeldCalls::hold(HeldCall& call, const rpc::CallContex
   return std::nullopt;
 }
 
+void HeldCalls::spare_without_leader(HeldCall& call) {
+  call.unlink();
+  call.needs_no_leader_ = true;
+}
+
 void HeldCalls::release(HeldCall& call) {
+  call.needs_no_leader_ = false;
   call.unlink();
   call.check_.unlink();
   ASSERT(context_.held_bytes >= call.bytes_);

@@ -37,6 +37,7 @@ class HeldCall : public base::ListNode<HeldCall> {
 
   Check check_{*this};
   std::uint64_t bytes_ = 0;  // its share of Context::held_bytes
+  bool needs_no_leader_ = false;
 };
 
 class HeldCalls final : private replica::ReadWait {
@@ -46,7 +47,11 @@ class HeldCalls final : private replica::ReadWait {
 
   // Returns the error if the member cannot hold the call, which must then be released too. May be called again, also after
   // HeldCall::unlink(), which suspends the watching. `rpc_call` and `caller` must be valid until the release.
-  std::optional<rpc::Status> hold(HeldCall& call, const rpc::CallContext& rpc_call, std::string_view caller, std::size_t request_bytes);
+  // A call whose number has another limit may go beyond this one.
+  std::optional<rpc::Status> hold(HeldCall& call, const rpc::CallContext& rpc_call, std::string_view caller, std::size_t request_bytes,
+                                  bool has_other_limit = false);
+  // From now on only its credentials can end the call. Requires: it is held.
+  static void spare_without_leader(HeldCall& call);
   // No effect on a call that is not held.
   void release(HeldCall& call);
   // Ends all calls over the next turns, because they would hold up a graceful stop. Requires: Context::is_stopping.

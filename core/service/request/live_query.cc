@@ -90,7 +90,9 @@ void LiveQuery::run_handler() {
   if (joining_.is_empty() && current_.is_empty()) return context_.waiters.leave(*this);  // all are blocked
   const auto& [method, caller, request] = self_->first;
   std::string unchanged = request;
-  const Answer answer = context_.read(method, unchanged, caller);
+  const std::optional<Answer> result = context_.read(method, unchanged, caller, fetch_);
+  if (!result) return;
+  const Answer& answer = *result;
   context_.waiters.park(*this, Waiters::Kind::read, context_.machine.handlers().last_reads());
   is_waiting_ = answer.is(Answer::Kind::wait);
   if (is_waiting_) {

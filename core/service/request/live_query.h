@@ -72,6 +72,7 @@ class LiveQuery final : private node::Sliced, private Waiter {
   LiveQueries::iterator self_;
   const std::uint64_t connection_;
   std::size_t stream_count_ = 0;
+  RowFetch fetch_{context_.limits, [this] { schedule_run(); }};
   bool must_run_ = false;
   bool is_waiting_ = false;  // the handler, so the streams that are due get only their headers
   bool is_in_slice_ = false;

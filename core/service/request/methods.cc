@@ -52,17 +52,23 @@ std::optional<rpc::Status> read_staleness(const rpc::CallContext& call, const Me
   return invalid_position();
 }
 
+template <typename Call>
+std::optional<rpc::Status> refusal_of_any(const CallContext& context, const Call& call, bool is_for_learners) {
+  if (context.is_learner && !is_for_learners) return status_of(node::ErrorId::not_supported_for_learner);
+  // A member listens before it serves only if it may need its operator.
+  if (!context.is_serving) {
+    return failure(
+        rpc::StatusCode::unavailable,
+        "this member is recovering from a crashed handler, runs the hooks of a new cluster, or waits for its feature level; try another");
+  }
+  const std::optional<node::ErrorId> refused = check_gates(context, call);
+  return refused ? std::optional(status_of(*refused)) : std::nullopt;
+}
+
 // Returns the caller's name, or why the call is refused.
 template <typename Call>
 std::expected<std::string, rpc::Status> admit(CallContext& context, const Call& call, bool is_for_learners) {
-  if (context.is_learner && !is_for_learners) return std::unexpected(status_of(node::ErrorId::not_supported_for_learner));
-  // A member listens before it serves only if it may need its operator.
-  if (!context.is_serving) {
-    return std::unexpected(failure(
-        rpc::StatusCode::unavailable,
-        "this member is recovering from a crashed handler, runs the hooks of a new cluster, or waits for its feature level; try another"));
-  }
-  if (const std::optional<node::ErrorId> refused = check_gates(context, call)) return std::unexpected(status_of(*refused));
+  if (std::optional<rpc::Status> refused = refusal_of_any(context, call, is_for_learners)) return std::unexpected(std::move(*refused));
   return context.callers.identify(call);
 }
 
@@ -85,6 +91,21 @@ void Methods::add_to(rpc::Server& server) {
   }
   server.add_unary(kOpenSessionPath, handlers_.emplace_back(context_, false, std::bind_front(&Methods::open_session, this)));
   server.add_unary(kCloseSessionPath, handlers_.emplace_back(context_, false, std::bind_front(&Methods::close_session, this)));
+}
+
+void Methods::add_functions_to(rpc::Server& server, FindFunction find) {
+  server.add_unary(kLocalFunctionPath, function_handler_.emplace(*this, std::move(find)));
+}
+
+// The program has all rows in its own memory and files, so it needs no credentials.
+void Methods::FunctionHandler::handle(rpc::UnaryCall& call, std::string_view request) {
+  if (call.connection() != kLocalConnection) return call.fail({rpc::StatusCode::unimplemented, "unknown service lockstep.Local"});
+  const bool is_stale = call.metadata(kStaleHeader) == "true";
+  if (const std::optional<rpc::Status> refused = refusal_of_any(methods.context_, call, is_stale)) return call.fail(*refused);
+  if (call.metadata(kBriefHeader) == "true") return call.fail(attempt_too_brief());
+  lockstep::detail::LongFunction function = find(base::parse_number<std::uint64_t>(request).value_or(0));
+  if (!function) return call.fail(failure(rpc::StatusCode::cancelled, "the program no longer waits for this read"));
+  methods.reads_.take(methods.context_, methods.reads_).start(call, std::move(function), is_stale);
 }
 
 void Methods::Handler::handle(rpc::UnaryCall& call, std::string_view request) {
@@ -151,6 +172,7 @@ void Methods::serve_method(std::size_t position, rpc::UnaryCall& call, std::stri
   ReadCall::Staleness staleness;
   if (const std::optional<rpc::Status> wrong = read_staleness(call, method, staleness)) return call.fail(*wrong);
   if (method.is_write) return serve_write(position, call, std::move(caller), request);
+  if (method.is_long && call.metadata(kBriefHeader) == "true") return call.fail(attempt_too_brief());
   reads_.take(context_, reads_).start(call, std::move(caller), position, request, staleness);
 }
 

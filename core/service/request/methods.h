@@ -4,6 +4,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -18,8 +19,12 @@ namespace service::inline lockstep_internal {
 
 class Methods {
  public:
+  // Returns the function that the member's own program has given this ID, or an empty one.
+  using FindFunction = std::function<lockstep::detail::LongFunction(std::uint64_t id)>;
+
   explicit Methods(CallContext& context);
   void add_to(rpc::Server& server);
+  void add_functions_to(rpc::Server& server, FindFunction find);
 
  private:
   // Both check the gates and authenticate the client first.
@@ -37,6 +42,13 @@ class Methods {
     rpc::StreamReceiver* open(rpc::StreamCall& call) override { return methods.open_stream(method, call); }
     Methods& methods;
     const std::size_t method;
+  };
+
+  struct FunctionHandler final : rpc::UnaryHandler {
+    FunctionHandler(Methods& its_methods, FindFunction its_find) : methods(its_methods), find(std::move(its_find)) {}
+    void handle(rpc::UnaryCall& call, std::string_view request) override;
+    Methods& methods;
+    const FindFunction find;
   };
 
   // A call that needs a version which this member's state does not have yet. The member may only lag, so it catches up before it refuses the call.
@@ -70,6 +82,7 @@ class Methods {
   CallContext& context_;
   std::deque<Handler> handlers_;
   std::deque<StreamHandler> stream_handlers_;
+  std::optional<FunctionHandler> function_handler_;
   std::vector<std::unique_ptr<google::protobuf::Message>> requests_;  // one per method, reused
   std::vector<const google::protobuf::Reflection*> flat_requests_;    // likewise; null unless the type is flat (lockstep/encoding.h)
   std::uint64_t opened_count_ = 0;

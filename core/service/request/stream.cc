@@ -33,7 +33,8 @@ void Stream::on_half_close() {
 
 // A member that lags may have an earlier version until now. A client that resumes its stream there must not fail for that.
 void Stream::on_read_allowed() {
-  const std::optional<rpc::Status> refused = context_.check_version(context_.machine.schema().definition().methods[method_]);
+  const Method& method = context_.machine.schema().definition().methods[method_];
+  const std::optional<rpc::Status> refused = context_.check_version(method);
   if (refused) return end(*refused);
 
   // After a restore, a cursor's old position would skip new rows, and a live query would go back.
@@ -41,8 +42,9 @@ void Stream::on_read_allowed() {
     const std::optional<Position> seen = parse_position(text);
     if (!seen) return end(invalid_position());
     if (context_.is_foreign(*seen)) return end(foreign_position());
+    if (method.is_long) return end(long_stream_broken());
   }
-  call_->set_response_metadata(kPositionHeader, to_text(context_.position()));
+  if (!method.is_long) call_->set_response_metadata(kPositionHeader, to_text(context_.position()));
   on_running();
 }
 

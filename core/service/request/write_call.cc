@@ -28,6 +28,7 @@ void WriteCall::start(rpc::UnaryCall& call, std::string caller, std::string comm
 }
 
 void WriteCall::attempt() {
+  if (fetch_.is_fetching()) return;
   HeldCall::unlink();
   if (context_.is_stopped) return fail(node::ErrorId::stopped);
   // While this call waited, another attempt may have been executed, and its key may have expired.
@@ -43,7 +44,12 @@ void WriteCall::attempt() {
 }
 
 bool WriteCall::passes_trial() {
-  const base::Result<Calls::Trial> trial = context_.machine.calls().try_call(command_, caller_);
+  const base::Result<Calls::Trial> trial = context_.machine.calls().try_call(command_, caller_, fetch_);
+  if (context_.machine.fetch_cold_rows(fetch_)) {
+    may_wait_ = true;
+    call_->on_cancel(holder_);
+    return false;
+  }
   if (!trial) {
     fail(node::ErrorId::stopped);
     context_.failure.on_read_failed(trial.error());
@@ -76,7 +82,9 @@ void WriteCall::on_cut_off(const rpc::Status& status) {
   finish().fail(status);
 }
 
-void WriteCall::on_woken() { context_.slices.add(*this); }
+void WriteCall::on_woken() {
+  if (!Sliced::is_linked()) context_.slices.add(*this);
+}
 
 // The old leader may have lost the proposal. In a session or with a key it is safe to propose it again, which is faster than the request's timeout.
 void WriteCall::on_new_leader(base::MemberId /*leader*/) {
@@ -113,6 +121,7 @@ void WriteCall::fail(node::ErrorId id) {
 
 rpc::UnaryCall& WriteCall::stop() {
   backoff_.disarm();
+  fetch_.reset();
   Sliced::unlink();
   LeaderWait::unlink();
   context_.waiters.leave(*this);

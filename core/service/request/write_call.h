@@ -3,7 +3,7 @@
 //   idle -> trying -> proposed -> idle
 //             ^  \        |
 //             |   v       v
-//             '-- parked, or backing off
+//             '-- parked, backing off, or waiting for the cold rows of its trial
 //
 // A handler that may wait is first run as a trial on this member's state, and its call is proposed only if it would not wait. So a call
 // costs no entries while it is parked. The trial may see an old state, but every later entry can still wake the call.
@@ -60,7 +60,7 @@ class WriteCall final : private node::LogWrite,
   void on_large_answer_over() override { pool_.give_back(*this); }
 
   void attempt();
-  // Returns false if that has parked or ended the call.
+  // Returns false if the call now waits, or has ended.
   bool passes_trial();
   void park(std::string_view reads);
   void back_off();
@@ -74,6 +74,7 @@ class WriteCall final : private node::LogWrite,
   node::LargeResponse large_;
   Holder holder_{*this};
   io::Timer backoff_{[this] { context_.slices.add(*this); }};
+  RowFetch fetch_{context_.limits, [this] { on_woken(); }};
   rpc::UnaryCall* call_ = nullptr;  // null: idle
   std::string caller_;
   std::string command_;

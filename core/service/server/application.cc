@@ -15,12 +15,14 @@ namespace service::inline lockstep_internal {
 namespace {
 
 // The caches of rows and of packs each get an eighth of the memory that neither the keys nor the rest of the member can claim. The changes
-// of one entry get a quarter of the limit, but enough for an entry of large rows.
+// of one entry get a quarter of the limit, but enough for an entry of large rows. So do the old keys of long reads.
 Options with_memory_shares(Options options) {
   constexpr std::uint64_t kLookupCacheMax = 512U << 20U;
   options.tuning.store_lookup_cache_bytes += std::min(node::spare_memory_bytes(options.config) / 8, kLookupCacheMax);
-  if (const std::uint64_t limit = options.config.memory_limit_bytes; limit > 0)
+  if (const std::uint64_t limit = options.config.memory_limit_bytes; limit > 0) {
     options.limits.entry_memory_bytes_max = std::max(limit / 4, options.limits.entry_bytes_max / 8 * 9);
+    options.limits.long_key_bytes_max = std::min(options.limits.long_key_bytes_max, limit / 4);
+  }
   return options;
 }
 

@@ -32,14 +32,16 @@ struct Options {
   bool has_ui_rows = false;  // see ui/rows_endpoint.h
   Limits limits = {};
 
+  lockstep::ServiceFactory make_service = {};        // for long reads, which call it on other threads
   std::shared_ptr<HandlerWatch> handler_watch = {};  // null: a crash leaves no record
   ChangeObserver on_change = {};
   bool checks_invariants = false;  // after each entry (state/invariants.h)
   std::string libraries = {};      // identifies the shared ones, because a fix of a crash may lie in one
 
-  // These two are for a member inside another program (local/). The listener outlives the member.
+  // These three are for a member inside another program (local/). The listener outlives the member.
   std::shared_ptr<LocalPort> local_port = {};
   ClusterListener* cluster_listener = nullptr;
+  std::function<lockstep::detail::LongFunction(std::uint64_t id)> find_function = {};  // see request/methods.h
 
   // Returns a service's defaults, which have no quota unless the operator sets one.
   static node::Tuning default_tuning();

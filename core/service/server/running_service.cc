@@ -31,6 +31,8 @@ namespace service::inline lockstep_internal {
 
 namespace {
 
+bool may_take_long(const Method& method) { return method.may_wait || method.is_long; }
+
 // Serves `POST /package.Service/Method`.
 void add_json(node::ClientPort& port, CallContext& context, const google::protobuf::ServiceDescriptor& service) {
   const Schema& schema = context.machine.schema();
@@ -38,7 +40,7 @@ void add_json(node::ClientPort& port, CallContext& context, const google::protob
   for (int i = 0; i < service.method_count(); ++i) {
     const google::protobuf::MethodDescriptor& method = *service.method(i);
     const std::optional<std::size_t> own = &service == &schema.descriptor() ? schema.find_method(method.name()) : std::nullopt;
-    routes.push_back({method.name(), method.full_name(), own && schema.definition().methods[*own].may_wait});
+    routes.push_back({method.name(), method.full_name(), own && may_take_long(schema.definition().methods[*own])});
   }
   port.server().add_http("/" + std::string(service.full_name()) + "/",
                          port.make<node::JsonGateway>(context, port.server(), routes, node::GatewayStyle{true, true}));
@@ -53,10 +55,11 @@ RunningService::RunningService(const node::MemberParts& parts, Machine& machine,
       has_edits_(options.has_edits),
       local_port_(options.local_port.get()),
       cluster_listener_(options.cluster_listener),
+      find_function_(options.find_function),
       time_at_start_(machine.header().now),
       started_at_(parts.world.clock.now()),
       callers_(parts.world, machine.schema().definition(), options.admins, options.is_admin_peer, machine.handlers().watch().get()),
-      context_(parts, machine, callers_),
+      context_(parts, machine, callers_, options.make_service),
       version_path_(version_path(machine.schema())),
       version_(service_version(context_, version_path_)),
       observer_(context_),
@@ -254,12 +257,14 @@ void RunningService::add_to(node::ClientPort& port) {
       return text.take();
     });
   }
-  port.add<Methods>(context_);
+  auto& methods = port.make<Methods>(context_);
+  methods.add_to(port.server());
   port.add<CrashService>(context_, senders_);
   port.add<EditService>(context_, has_edits_);
   if (context_.config.has_log_api) port.add<node::LogApi>(context_, port.store_readers(), context_.machine.schema().definition().name);
   port.add<Reflection>(context_.world.loop.budget());
   port.health().add_names_of(port.server());
+  if (find_function_) methods.add_functions_to(port.server(), find_function_);
   add_ui(port, context_, has_ui_rows_);
   if (!context_.config.has_json_gateway) return;
   add_json(port, context_, context_.machine.schema().descriptor());
@@ -278,6 +283,7 @@ void RunningService::add_metrics(node::MetricsText& text) {
              machine.stored_schema() != nullptr ? machine.stored_schema()->generation : 0);
   text.gauge("lockstep_service_waiting_calls", "Calls, cursors and distinct live queries on this member that wait for a change.",
              context_.waiters.size());
+  text.gauge("lockstep_service_long_reads", "Long reads that are running on this member.", context_.long_reads.running_count());
   text.gauge("lockstep_service_sessions", "Open sessions.", machine.tables().size(machine.schema().sessions()));
   text.gauge("lockstep_service_dead_rows", "Dropped or erased rows that this member has yet to delete from its store.",
              machine.tables().dead_rows().count());
@@ -332,6 +338,7 @@ void RunningService::stop() {
   start_check_.stop();
   for (OutboxSender& sender : senders_) sender.stop();
   context_.held.stop();
+  context_.long_reads.stop();
   if (context_.machine.handlers().watch() != nullptr) context_.machine.handlers().watch()->on_stopping();
 }
 
@@ -349,7 +356,7 @@ bool RunningService::Observer::describe_operation(std::string_view path, std::st
 
 bool RunningService::Observer::waits_for_others(std::string_view path) const {
   const std::optional<std::size_t> method = schema_.find_method(path.substr(path.rfind('/') + 1));
-  return method && schema_.definition().methods[*method].may_wait;
+  return method && may_take_long(schema_.definition().methods[*method]);
 }
 
 }  // namespace service

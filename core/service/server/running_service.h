@@ -89,7 +89,8 @@ class RunningService final : public node::RunningApplication, private MachineLis
   const bool has_edits_;
   LocalPort* const local_port_;              // may be null
   ClusterListener* const cluster_listener_;  // likewise
-  const lockstep::Time time_at_start_;       // the cluster time in the store that this process has opened
+  const decltype(Options::find_function) find_function_;
+  const lockstep::Time time_at_start_;  // the cluster time in the store that this process has opened
   const base::Instant started_at_;
   Callers callers_;
   node::ClientPort* port_ = nullptr;  // while it exists

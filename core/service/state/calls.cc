@@ -92,8 +92,8 @@ base::Status Calls::refuse_for_room(EntryContext& entry) {
   return entry.refuse(status_of(node::ErrorId::no_space));
 }
 
-base::Result<Calls::Trial> Calls::try_call(std::string_view command, std::string_view caller) {
-  Transaction rows = handlers_.begin();
+base::Result<Calls::Trial> Calls::try_call(std::string_view command, std::string_view caller, RowFetch& fetch) {
+  Transaction rows = handlers_.begin(&fetch);
   if (state_.logs_outcomes()) rows.prepare_outcome(command.size(), state_.limits());
   Command decoded = *decode(command);
   decoded.stamp.wall = world_.clock.wall_now();
@@ -105,6 +105,7 @@ base::Result<Calls::Trial> Calls::try_call(std::string_view command, std::string
   handlers_.roll_back();
 
   if (!called) return base::fail(called.error());
+  if (!rows.status()) return base::fail(rows.status().error());
   if (answer.is(Answer::Kind::wait)) return renews ? Trial{} : Trial{std::string(answer.payload())};
   // In a committed entry it would end every member.
   if (handlers_.take_lack_of_memory() && !state_.logs_outcomes()) return Trial{std::nullopt, std::move(answer)};

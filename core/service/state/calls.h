@@ -34,8 +34,8 @@ class Calls {
     std::optional<std::string> waits_for;  // an encoded ReadSet
     std::optional<Answer> refusal = {};    // the call must not reach the log
   };
-  // Finds out whether a call would wait now, and changes nothing. An error is the disk's.
-  base::Result<Trial> try_call(std::string_view command, std::string_view caller);
+  // Finds out whether a call would wait now, and changes nothing. An error is the disk's, unless `fetch` wants rows.
+  base::Result<Trial> try_call(std::string_view command, std::string_view caller, RowFetch& fetch);
 
  private:
   // Measures how much the open transaction adds. It fails only on a disk error.

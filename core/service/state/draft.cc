@@ -65,9 +65,9 @@ bool Draft::contains(TableId table, std::string_view key) const {
   return change != nullptr ? change->is_put : applied_.contains(table, key);
 }
 
-base::Result<std::optional<std::string_view>> Draft::get(TableId table, std::string_view key, ReadKind kind) {
+base::Result<std::optional<std::string_view>> Draft::get(TableId table, std::string_view key, ReadKind kind, bool may_wait) {
   const Change* const change = newest(table, key);
-  if (change == nullptr) return applied_.get(table, key, kind);
+  if (change == nullptr) return applied_.get(table, key, kind, may_wait);
   return change->is_put ? std::optional(change->value()) : std::nullopt;
 }
 

@@ -68,9 +68,10 @@ class Draft final : public TableKeys {
   bool contains(TableId table, std::string_view key) const override;
   std::optional<std::string> seek(TableId table, std::string_view key, lockstep::detail::Seek where) const override;
 
-  // A view is valid until the next call. An error is the disk's.
-  base::Result<std::optional<std::string_view>> get(TableId table, std::string_view key, ReadKind kind = ReadKind::scan);
-  // As in Tables.
+  const Tables& applied() const { return applied_; }
+  // These two are as in Tables.
+  base::Result<std::optional<std::string_view>> get(TableId table, std::string_view key, ReadKind kind = ReadKind::scan,
+                                                    bool may_wait = true);
   void reserve_for(TableId table, std::string_view key);
   void put(TableId table, std::string_view key, std::string_view value) { add(table, key, value, true); }
   // Returns false, and adds no change, if there is no such row.

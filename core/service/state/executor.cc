@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/assert.h"
 #include "core/base/release.h"
 #include "core/base/varint.h"
 #include "core/service/outcome.h"
@@ -77,14 +78,14 @@ base::Duration Executor::pause_for(const Command& command) const {
 }
 
 base::Status Executor::evaluate(const replica::Command& logged, const Command& command, RunPlace place, bool is_reported,
-                                std::string& record) {
+                                std::string& record, RowFetch* fetch) {
   const EarlierRules* const earlier = state_.earlier();
   before_ = state_.header();
   state_.changed_header().advance(command.stamp.monotonic);
   state_.schema().definition().run.field_order = earlier != nullptr ? earlier->field_order() : lockstep::detail::FieldOrder::by_number;
   state_.schema().definition().run.fills_whole_indexes = earlier == nullptr;
 
-  Transaction rows = handlers_.begin();
+  Transaction rows = handlers_.begin(fetch);
   if (place == RunPlace::before_log) rows.prepare_outcome(logged.bytes.size() + kOutcomeOverheadBytes, state_.limits());
   answer_.begin_response();
   EntryContext entry{.rows = rows,
@@ -95,9 +96,16 @@ base::Status Executor::evaluate(const replica::Command& logged, const Command& c
                      .place = place,
                      .index = logged.id.index,
                      .is_reported = is_reported};
-  if (base::Status executed = execute(entry, logged.bytes); !executed) return executed;
+  base::Status executed = execute(entry, logged.bytes);
+  if (rows.is_abandoned) {
+    state_.pending().roll_back_entry(before_);
+    handlers_.roll_back();
+    return rows.status();
+  }
+  if (!executed) return executed;
   crashes_.add_skips(entry);
   versions_.forget_finished_tasks();
+  ASSERT(!rows.is_abandoned);
   if (!rows.status()) return rows.status();
   const base::Result<bool> is_kept = place == RunPlace::before_log ? keep_if_disks_have_room(entry) : true;
   if (!is_kept) return base::fail(is_kept.error());

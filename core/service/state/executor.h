@@ -43,7 +43,9 @@ class Executor {
 
   // Each of these requires a State::Evaluation, and ends its entry. It appends that entry, with the outcome, to `record`. An error is the
   // disk's. `command` is `logged.bytes` decoded, and has the entry's stamp.
-  base::Status evaluate(const replica::Command& logged, const Command& command, RunPlace place, bool is_reported, std::string& record);
+  // With `fetch`, a cold row abandons the evaluation. That fails too, but leaves `record` and the pending state as they were.
+  base::Status evaluate(const replica::Command& logged, const Command& command, RunPlace place, bool is_reported, std::string& record,
+                        RowFetch* fetch = nullptr);
   // For EarlierWork::has_restored_skips().
   void renumber_skips(base::EntryId id, std::string& record);
 

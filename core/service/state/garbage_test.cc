@@ -112,6 +112,7 @@ TEST_CASE("a cached row that has changed in memory is not used") {
 
 TEST_CASE("lookups fill the cache up to its limit, and scans only up to a smaller one") {
   sqlite::BackendOptions options;
+  options.bulk_bytes_min = 1;  // A scan caches no smaller row.
   options.scan_cache_bytes = 10'000;
   options.lookup_cache_bytes = 40'000;
   StoreOfTables store(1000, options);

@@ -34,8 +34,9 @@ HandlerRunner::HandlerRunner(const io::World& world, const node::Machine& machin
 
 // --- transactions -------------------------------------------------------------------------------------
 
-Transaction HandlerRunner::begin() {
-  return {state_.schema(), state_.tables(), world_.loop.budget(), this, state_.row_check(), work_observer_, watch_.get()};
+Transaction HandlerRunner::begin(RowFetch* fetch) {
+  if (!state_.definition().reads_may_throw) fetch = nullptr;
+  return {state_.schema(), state_.tables(), world_.loop.budget(), this, state_.row_check(), work_observer_, watch_.get(), fetch};
 }
 
 void HandlerRunner::commit(EntryContext& entry) {
@@ -78,7 +79,7 @@ base::Result<Outcome> HandlerRunner::run(EntryContext& entry, const RunningHandl
     return run_watched(entry, which, std::cref(call));
   };
   base::Result<Outcome> outcome = entry.rows.run(std::cref(run_if_allowed), at, may_write, reads);
-  if (outcome && !is_success(*outcome)) drop_effects();
+  if (!outcome || !is_success(*outcome)) drop_effects();
   return outcome;
 }
 
@@ -133,7 +134,7 @@ Outcome HandlerRunner::run_watched(const EntryContext& entry, RunningHandler whi
   // An exception that ends the process must do so while the watch knows the handler. In a committed entry a lack of memory does, because
   // the other members may have enough.
   Outcome outcome = lockstep::detail::catch_exceptions(handler, entry.place == RunPlace::after_commit ? nullptr : &lacked_memory_);
-  if (entry.place == RunPlace::before_log) watch_large_outcome(entry, *which.record);
+  if (entry.place == RunPlace::before_log && !entry.rows.is_abandoned) watch_large_outcome(entry, *which.record);
   watched_.reset();
 
   // Simulated time stands still within a turn, so there only the estimate counts.
@@ -184,7 +185,7 @@ base::Status HandlerRunner::run_method(EntryContext& entry, std::size_t method, 
     if (!lockstep::detail::parse_message(request, message)) {
       return lockstep::Error{lockstep::Code::invalid_argument, malformed(*message.GetDescriptor()).message};
     }
-    return handler.cursor ? run_cursor(handler, at, message, response) : handler.handler(at, message, response);
+    return handler.cursor ? run_cursor(handler, at, message, response, moved_request_) : handler.handler(at, message, response);
   };
   const std::string_view write_kind = entry.is_in_log() ? "write" : "trial";
   const RunningHandler which{.kind = handler.is_write ? write_kind : "read",
@@ -197,8 +198,8 @@ base::Status HandlerRunner::run_method(EntryContext& entry, std::size_t method, 
   const bool tracks_reads = (handler.may_wait || handler.is_stream) && !entry.is_in_log();
   reads_.clear();
   const base::Result<Outcome> outcome = run(entry, which, std::cref(parse_and_run), handler.is_write, tracks_reads ? &reads_ : nullptr);
+  renew_if_large(requests_[method], request.size());
   if (!outcome) return base::fail(outcome.error());
-  if (handler.is_write) renew_if_large(requests_[method], request.size());
 
   const auto on_wait = [&](const lockstep::Wait& wait) {
     if (!wait.condition.empty()) {
@@ -207,9 +208,7 @@ base::Status HandlerRunner::run_method(EntryContext& entry, std::size_t method, 
     }
     answer = entry.is_in_log() ? Answer::wait() : Answer::wait(reads_.encode());
   };
-  const auto on_error = [&](const lockstep::Error& error) {
-    answer = Answer::error({static_cast<rpc::StatusCode>(error.code), error.message});
-  };
+  const auto on_error = [&](const lockstep::Error& error) { answer = Answer::of(error); };
   std::visit(
       base::Overloaded{[](lockstep::detail::Success /*success*/) {}, on_error, on_wait,
                        [&](lockstep::Skip /*skip*/) { answer = Answer::skip(); }, [&](lockstep::End /*end*/) { answer = Answer::end(); }},
@@ -219,8 +218,8 @@ base::Status HandlerRunner::run_method(EntryContext& entry, std::size_t method, 
   return {};
 }
 
-base::Result<Answer> HandlerRunner::read(std::size_t method, std::string& request, std::string_view caller) {
-  Transaction rows = begin();
+base::Result<Answer> HandlerRunner::read(std::size_t method, std::string& request, std::string_view caller, RowFetch* fetch) {
+  Transaction rows = begin(fetch);
   const Command no_command;
   Answer answer;
   EntryContext entry{
@@ -229,9 +228,17 @@ base::Result<Answer> HandlerRunner::read(std::size_t method, std::string& reques
   reports_.report(effects_.lines, effects_.samples);
   drop_effects();
   const bool has_moved = state_.definition().methods[method].cursor && (answer.is(Answer::Kind::response) || answer.is(Answer::Kind::skip));
-  if (has_moved) request = lockstep::detail::encode(*requests_[method], lockstep::detail::FieldOrder::unknown_last);
-  renew_if_large(requests_[method], request.size());
+  if (has_moved) request = std::move(moved_request_);
   return answer;
+}
+
+std::optional<Answer> HandlerRunner::refusal_of_read(const RunningHandler& which) {
+  Transaction rows = begin();
+  const Command no_command;
+  Answer no_answer;
+  EntryContext entry{.rows = rows, .earlier = state_.earlier(), .command = no_command, .caller = which.caller, .answer = no_answer};
+  const std::optional<Outcome> refused = refusal(entry, which);
+  return refused ? std::optional(Answer::of(std::get<lockstep::Error>(*refused))) : std::nullopt;
 }
 
 // --- other handlers -----------------------------------------------------------------------------------

@@ -49,7 +49,8 @@ class HandlerRunner final : private RowLossListener {
   const HandlerReports& reports() const { return reports_; }
   const SlowHandlers& slow_handlers() const { return slow_; }
 
-  Transaction begin();
+  // `fetch` takes the cold rows, if the service allows that.
+  Transaction begin(RowFetch* fetch = nullptr);
   // Makes the changes and the effects a part of the entry.
   void commit(EntryContext& entry);
   void roll_back();
@@ -59,7 +60,7 @@ class HandlerRunner final : private RowLossListener {
   // Call it when the pending outcomes are dropped.
   void forget_large_outcome();
 
-  // Each error below is the disk's, and the member must stop.
+  // Each error below is the disk's, and the member must stop, unless the transaction is abandoned.
 
   // Runs a method's handler, and sets the entry's answer.
   base::Status run_method(EntryContext& entry, std::size_t method, std::string_view request);
@@ -72,7 +73,9 @@ class HandlerRunner final : private RowLossListener {
   bool take_lack_of_memory() { return std::exchange(lacked_memory_, false); }
 
   // Runs a read handler, and returns its answer. A cursor also changes `request`.
-  base::Result<Answer> read(std::size_t method, std::string& request, std::string_view caller);
+  base::Result<Answer> read(std::size_t method, std::string& request, std::string_view caller, RowFetch* fetch);
+  // Returns the error for a read that must not run, because it has crashed before.
+  std::optional<Answer> refusal_of_read(const RunningHandler& which);
   // The encoded ReadSet of the last read(), if that was of a stream.
   std::string last_reads() { return reads_.encode(); }
   // Runs a function that may read the tables.
@@ -114,6 +117,7 @@ class HandlerRunner final : private RowLossListener {
   std::optional<WatchedHandler> watched_;
   lockstep::detail::Effects effects_;
   ReadSet reads_{state_.limits()};  // if it may wait
+  std::string moved_request_;       // if it is a cursor
   bool lacked_memory_ = false;
 };
 

@@ -1,9 +1,12 @@
 #include "core/service/state/leader_evaluator.h"
 
+#include <chrono>
 #include <span>
 #include <tuple>
+#include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/hash.h"
 #include "core/base/mark.h"
 #include "core/service/evolution/comparison.h"
 #include "core/service/outcome.h"
@@ -17,6 +20,11 @@ namespace {
 auto applied_marks(const Machine& machine) {
   const StoredSchema* const stored = machine.stored_schema();
   return std::tuple(machine.header().write_count, machine.tables().next_row(), stored != nullptr ? stored->generation : 0);
+}
+
+// The others are rare, or run many handlers.
+bool may_be_abandoned(const Command& command) {
+  return command.kind == CommandKind::call || command.kind == CommandKind::tick || command.kind == CommandKind::outbox_result;
 }
 
 }  // namespace
@@ -60,21 +68,49 @@ base::Result<replica::Evaluator::Verdict> LeaderEvaluator::evaluate(const replic
   command->stamp = {world_.clock.now(), world_.clock.wall_now()};
   if (!logs_outcomes()) return stamp(proposed, *command, record);
 
-  PendingState& pending = machine_.store().pending();
-  if (!pending.is_empty()) world_.observer.reached(base::Mark::service_reads_pending);
+  if (!machine_.store().pending().is_empty()) world_.observer.reached(base::Mark::service_reads_pending);
   const State::Evaluation evaluation(machine_.state());
   const base::Duration pause = executor_.pause_for(*command);
   if (pause > allowed_pause) {
     world_.observer.reached(base::Mark::service_waits_for_heartbeats);
     return Verdict{Verdict::Kind::pause, pause};
   }
-  const auto applied_before = applied_marks(machine_);
-  if (const base::Status evaluated = executor_.evaluate(proposed, *command, RunPlace::before_log, true, record); !evaluated) {
-    pending.clear();
-    return base::fail(evaluated.error());
+  base::Result<Verdict> verdict = evaluate_or_fetch(proposed, *command, record);
+  if (verdict) verdict->pause = pause;
+  return verdict;
+}
+
+base::Result<replica::Evaluator::Verdict> LeaderEvaluator::evaluate_or_fetch(const replica::Command& proposed, const Command& command,
+                                                                             std::string& record) {
+  if (const auto earlier = abandoned_.empty() ? abandoned_.end() : abandoned_.find(base::hash64(proposed.bytes));
+      earlier != abandoned_.end()) {
+    if (earlier->second.fetch->is_fetching()) return hold();
+    idle_fetch_ = std::move(abandoned_.extract(earlier).mapped().fetch);
   }
+  if (idle_fetch_ == nullptr) idle_fetch_ = std::make_unique<RowFetch>(machine_.state().limits(), [this] { on_ready(); });
+
+  const auto applied_before = applied_marks(machine_);
+  RowFetch* const fetch = may_be_abandoned(command) ? idle_fetch_.get() : nullptr;
+  const base::Status evaluated = executor_.evaluate(proposed, command, RunPlace::before_log, true, record, fetch);
   ASSERT(applied_marks(machine_) == applied_before);
-  return Verdict{Verdict::Kind::append, pause};
+  if (machine_.fetch_cold_rows(*idle_fetch_)) {
+    keep(proposed.bytes, std::move(idle_fetch_));
+    return hold();
+  }
+  if (evaluated) return Verdict{Verdict::Kind::append};
+  machine_.store().pending().clear();
+  return base::fail(evaluated.error());
+}
+
+// The replica does not say when it drops a command.
+void LeaderEvaluator::keep(std::string_view command, std::unique_ptr<RowFetch> fetch) {
+  constexpr base::Duration kKeptTime = std::chrono::seconds(30);
+  const base::Instant now = world_.clock.now();
+  if (now - swept_at_ >= kKeptTime) {
+    std::erase_if(abandoned_, [this](const auto& one) { return one.second.at < swept_at_ && !one.second.fetch->is_fetching(); });
+    swept_at_ = now;
+  }
+  abandoned_[base::hash64(command)] = {std::move(fetch), now};
 }
 
 replica::Evaluator::Verdict LeaderEvaluator::hold() {

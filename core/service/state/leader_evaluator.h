@@ -9,17 +9,22 @@
 //   - The pending rows are within their limit.
 //   - This member's own crashes are counted. Until then it evaluates only counts.
 //
+// It also holds a command while the cold rows of its handler are fetched (row_fetch.h).
+//
 // The node's commands need no evaluation, and pass at any time. Below feature level 23 a service's command only gets its stamp. The first
 // rule holds there too, so this leader appends none behind the entry that raises the level.
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "core/replica/evaluator.h"
 #include "core/service/state/executor.h"
+#include "core/service/state/row_fetch.h"
 
 namespace service::inline lockstep_internal {
 
@@ -41,6 +46,13 @@ class LeaderEvaluator final : public replica::Evaluator {
   bool lacks_outcome(std::string_view command) const override;
 
  private:
+  struct Abandoned {
+    std::unique_ptr<RowFetch> fetch;
+    base::Instant at;
+  };
+
+  base::Result<Verdict> evaluate_or_fetch(const replica::Command& proposed, const Command& command, std::string& record);
+  void keep(std::string_view command, std::unique_ptr<RowFetch> fetch);
   bool knows_state_before(base::EntryId id);
   bool is_able(const Command& command);
   Verdict hold();
@@ -50,6 +62,9 @@ class LeaderEvaluator final : public replica::Evaluator {
   Machine& machine_;
   Executor& executor_;
   std::optional<bool> fits_schema_;
+  std::unique_ptr<RowFetch> idle_fetch_;          // for the next command, which then needs no allocation
+  std::map<std::uint64_t, Abandoned> abandoned_;  // by the hash of their commands
+  base::Instant swept_at_;
   base::EntryId last_stamped_;  // below feature level 23: the last entry that has passed the barrier, unless it sets the version
 };
 

@@ -64,6 +64,12 @@ base::Result<std::optional<node::ErrorId>> Machine::check_read() {
   return std::nullopt;
 }
 
+bool Machine::fetch_cold_rows(RowFetch& fetch) {
+  if (!fetch.end_run(backend())) return false;
+  world_.observer.reached(base::Mark::service_run_abandoned);
+  return true;
+}
+
 // A state that this member may still refuse must not raise an alarm.
 std::map<base::LogIndex, base::Hash128> Machine::reported_hashes() const {
   if (build_check_.withholds()) return {build_check_.stored()};

@@ -65,6 +65,10 @@ class Machine final : public node::Machine, private replica::ApplyGate {
   // A view is valid until the next call. An error is the disk's, and the member must stop.
   base::Result<std::optional<std::string_view>> row(TableId table, std::string_view key) { return store().tables().get(table, key); }
 
+  // Call it after each run that had `fetch`. Returns true if that run was abandoned, and its rows are being fetched.
+  bool fetch_cold_rows(RowFetch& fetch);
+  bool is_switching_stores() const { return stores_.is_switching(); }
+
   // The hash of this build's schema, in today's format or in that of a stored one.
   std::uint64_t declared_hash() const { return declared_hash_; }
   std::uint64_t declared_hash(SchemaFormat format) const { return format == SchemaFormat::first ? first_format_hash_ : declared_hash_; }

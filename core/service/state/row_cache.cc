@@ -105,7 +105,7 @@ CachedRow& RowCache::set_value(CachedRow& row, std::string_view value) {
   }
   OwnedRow moved = make_row(row.table_, row.key(), value);
   moved->id = row.id;
-  moved->is_ahead_of_index = row.is_ahead_of_index;
+  moved->is_ahead_ = row.is_ahead_;
   moved->was_found_ = row.was_found_;
   bytes_ -= estimated_bytes(row);
   const Wanted wanted(row.table_, row.key());
@@ -129,6 +129,7 @@ CachedRow& RowCache::next_in_circle() {
 }
 
 void RowCache::erase(CachedRow& row) {
+  set_ahead_of_index(row, false);
   --row_counts_[row.table_];
   --row_count_;
   bytes_ -= estimated_bytes(row);

@@ -34,8 +34,10 @@ class CachedRow : public base::ListNode<CachedRow> {
   // Whether the value still has the checksum with which it was cached.
   bool is_intact() const { return checksum_ == current_checksum(); }
 
-  std::uint64_t id = 0;            // of the store's row with this value
-  bool is_ahead_of_index = false;  // the index of keys still has an earlier ID in the place of this one
+  // The index of keys still has an earlier ID in the place of this one.
+  bool is_ahead_of_index() const { return is_ahead_; }
+
+  std::uint64_t id = 0;  // of the store's row with this value
 
  private:
   friend class RowCache;
@@ -43,6 +45,7 @@ class CachedRow : public base::ListNode<CachedRow> {
   const char* bytes() const { return reinterpret_cast<const char*>(this + 1); }
   std::uint16_t current_checksum() const { return static_cast<std::uint16_t>(base::hash64(value())); }
 
+  bool is_ahead_ = false;
   bool was_found_ = false;
   std::uint16_t checksum_ = 0;
   std::uint32_t table_ = 0;
@@ -67,6 +70,10 @@ class RowCache {
   // The key and the value have less than 4 GiB each. set_value() may move the row, and returns it.
   CachedRow& add(TableId table, std::string_view key, std::string_view value);
   CachedRow& set_value(CachedRow& row, std::string_view value);
+  void set_ahead_of_index(CachedRow& row, bool is_ahead) {
+    ahead_count_ = ahead_count_ + (is_ahead ? 1 : 0) - (row.is_ahead_ ? 1 : 0);
+    row.is_ahead_ = is_ahead;
+  }
   // Requires: it is not empty.
   CachedRow& next_to_evict();
   void erase(CachedRow& row);
@@ -75,6 +82,7 @@ class RowCache {
 
   bool has_rows(TableId table) const { return table < row_counts_.size() && row_counts_[table] > 0; }
   std::uint64_t row_count() const { return row_count_; }
+  bool has_rows_ahead_of_index() const { return ahead_count_ > 0; }
   // An estimate, with the hash tables and the allocator's rounding.
   std::uint64_t memory_bytes() const { return bytes_; }
 
@@ -121,6 +129,7 @@ class RowCache {
   std::vector<std::uint64_t> row_counts_;  // by table; one that is never read needs no search here
   base::IntrusiveList<CachedRow> queue_;   // all rows; the first is evicted next
   std::uint64_t row_count_ = 0;
+  std::uint64_t ahead_count_ = 0;
   std::uint64_t bytes_ = 0;
 };
 

@@ -28,6 +28,11 @@ class RowIds {
     }
     return rows;
   }
+  // The same as decode(bytes).newest().
+  static std::uint64_t newest_in(std::string_view bytes) {
+    const char* at = bytes.data();
+    return base::read_varint(at);
+  }
   // The first ID, and then the distance from each to the next. The view is into `bytes`.
   std::string_view encode(Bytes& bytes) const {
     char* end = bytes.data();

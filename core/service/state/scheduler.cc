@@ -171,6 +171,7 @@ base::Status Scheduler::tick(EntryContext& entry) {
     } else if (!state_.is_dropped(due->table)) {  // a drop discards its table's work
       if (base::Status fired = fire(entry, *due); !fired) return fired;
     }
+    if (!entry.rows.status()) return entry.rows.status();
     handlers_.commit(entry);
     // The estimate rises at once, and halves with each cheaper timer.
     if (table && *table < costs_.size()) costs_[*table] = std::max(world_.loop.budget().spent() - spent_before, costs_[*table] / 2);

@@ -8,6 +8,7 @@
 #include "core/base/assert.h"
 #include "core/base/release.h"
 #include "core/base/varint.h"
+#include "core/service/state/key_lookup.h"
 #include "io/work_list.h"
 
 namespace service::inline lockstep_internal {
@@ -80,35 +81,29 @@ bool Tables::finish_loading() {
 // --- reading ------------------------------------------------------------------------------------------
 
 std::optional<std::string> Tables::seek(TableId table, std::string_view key, lockstep::detail::Seek where) const {
-  using lockstep::detail::Seek;
-  const base::KeyMap& keys = tables_[table].keys;
-  switch (where) {
-    case Seek::at_or_after: return keys.first_at_or_after(key);
-    case Seek::after: return keys.first_after(key);
-    case Seek::before: return keys.last_before(key);
-    case Seek::last: break;
-  }
-  return keys.last_before(std::nullopt);
+  const Table& own = tables_[table];
+  return move_cursor(own.cursor, own.keys, key, where) ? std::optional<std::string>(own.cursor.key()) : std::nullopt;
 }
 
 std::optional<std::uint64_t> Tables::newest_row(TableId table, std::string_view key) const {
   if (const CachedRow* const cached = cache_->peek(table, key)) return cached->id;
-  const std::optional<std::string_view> encoded = tables_[table].keys.find(key);
-  return encoded ? std::optional(RowIds::decode(*encoded).newest()) : std::nullopt;
+  const std::optional<std::string_view> encoded = tables_[table].cursor.find(tables_[table].keys, key);
+  return encoded ? std::optional(RowIds::newest_in(*encoded)) : std::nullopt;
 }
 
-base::Result<std::optional<std::string_view>> Tables::get(TableId table, std::string_view key, ReadKind kind) {
+base::Result<std::optional<std::string_view>> Tables::get(TableId table, std::string_view key, ReadKind kind, bool may_wait) {
   if (const CachedRow* const cached = cache_->find(table, key)) {
     // A leader would pass what it computes from such a row on to all members.
     if (cached->is_intact()) return cached->value();
     return base::fail(base::Code::io, "a cached row of the table \"" + name(table) + "\" has changed in memory; check this machine's RAM");
   }
-  const std::optional<std::string_view> encoded = tables_[table].keys.find(key);
+  const std::optional<std::string_view> encoded = tables_[table].cursor.find(tables_[table].keys, key);
   if (!encoded) return std::nullopt;
-  const std::uint64_t newest = RowIds::decode(*encoded).newest();
-  const base::Result<std::string_view> value = value_in(newest, table, key, kind);
+  const std::uint64_t newest = RowIds::newest_in(*encoded);
+  const base::Result<std::string_view> value = value_in(backend_.read_appended(newest, kind, may_wait), newest, name(table), key);
   if (!value) return base::fail(value.error());
-  if (may_cache(key, *value)) {
+  // The store keeps the pack of a small row, which is enough for a scan.
+  if ((kind == ReadKind::lookup || value->size() >= options_.bulk_bytes_min) && may_cache(key, *value)) {
     cache_->add(table, key, *value).id = newest;
     evict_excess(kind);
   }
@@ -121,7 +116,7 @@ void Tables::evict_excess(ReadKind kind) {
 }
 
 void Tables::evict(CachedRow& row) {
-  if (row.is_ahead_of_index) set_newest_row(row.table(), row.key(), row.id);
+  catch_up_index(row);
   cache_->erase(row);
 }
 
@@ -129,20 +124,14 @@ void Tables::reserve_if_large(TableId table, std::string_view key) {
   if (const std::optional<std::size_t> size = size_if_large(table, key)) backend_.reserve_for_read(*size);
 }
 
-void Tables::set_newest_row(TableId table, std::string_view key, std::uint64_t id) {
+void Tables::catch_up_index(CachedRow& row) {
+  if (!row.is_ahead_of_index()) return;
   RowIds::Bytes bytes;
-  tables_[table].keys.update(key, [&](std::optional<std::string_view> encoded) {
+  tables_[row.table()].keys.update(row.key(), [&](std::optional<std::string_view> encoded) {
     ASSERT(encoded.has_value());
-    return RowIds::decode(*encoded).with_newest(id).encode(bytes);
+    return RowIds::decode(*encoded).with_newest(row.id).encode(bytes);
   });
-}
-
-base::Result<std::string_view> Tables::value_in(std::uint64_t id, TableId table, std::string_view key, ReadKind kind) {
-  const base::Result<std::optional<std::string_view>> row = backend_.read_appended(id, kind);
-  if (!row) return base::fail(row.error());
-  const std::optional<RowParts> parts = *row ? decode_row(**row) : std::nullopt;
-  if (parts && parts->key == key) return parts->value;
-  return base::fail(base::Code::damaged, "the store has lost row " + std::to_string(id) + " of the table \"" + name(table) + "\"");
+  cache_->set_ahead_of_index(row, false);
 }
 
 void Tables::note_size(std::uint64_t row, std::size_t bytes) {
@@ -153,6 +142,30 @@ std::optional<std::size_t> Tables::size_if_large(TableId table, std::string_view
   const std::optional<std::uint64_t> newest = newest_row(table, key);
   const auto large = newest ? large_rows_.find(*newest) : large_rows_.end();
   return large == large_rows_.end() ? std::nullopt : std::optional(large->second);
+}
+
+// --- snapshots ----------------------------------------------------------------------------------------
+
+bool Tables::make_index_exact(io::Slice slice) {
+  while (cache_->has_rows_ahead_of_index() && slice.take(io::Work::key_seen)) {
+    CachedRow& row = cache_->next_in_circle();
+    if (row.is_ahead_of_index()) backend_.budget().pay(io::Work::operation);
+    catch_up_index(row);
+  }
+  return !cache_->has_rows_ahead_of_index();
+}
+
+std::vector<base::KeyMap> Tables::snapshot_keys(TableId end) {
+  ASSERT(!cache_->has_rows_ahead_of_index());
+  std::vector<base::KeyMap> keys;
+  for (Table& table : std::span(tables_).first(end)) keys.push_back(table.keys.snapshot());
+  return keys;
+}
+
+std::uint64_t Tables::unshared_bytes() const {
+  std::uint64_t bytes = dropped_key_bytes_;
+  for (const Table& table : tables_) bytes += table.keys.unshared_bytes();
+  return bytes;
 }
 
 // --- writing ------------------------------------------------------------------------------------------
@@ -196,7 +209,7 @@ bool Tables::put(TableId table, const RowParts& parts, std::string_view row, boo
   const bool is_cached = (caches || cached != nullptr) && may_cache(parts.key, parts.value);
 
   // The new row takes the place of one that the store will never see, so the key's garbage stays the same.
-  const bool is_only_cached = is_cached && cached != nullptr && backend_.is_in_open_batch(cached->id);
+  const bool is_only_cached = is_cached && cached != nullptr && !keeps_index_exact_ && backend_.is_in_open_batch(cached->id);
   if (is_only_cached) obsolete_.push_back(cached->id);
   const bool existed = is_only_cached || put_in_index(table, parts.key, id, cached);
 
@@ -204,7 +217,7 @@ bool Tables::put(TableId table, const RowParts& parts, std::string_view row, boo
   if (is_cached) {
     cached = cached != nullptr ? &cache_->set_value(*cached, parts.value) : &cache_->add(table, parts.key, parts.value);
     cached->id = id;
-    cached->is_ahead_of_index = is_only_cached;
+    cache_->set_ahead_of_index(*cached, is_only_cached);
     evict_excess(ReadKind::lookup);
   }
 
@@ -295,6 +308,8 @@ void Tables::drop(TableId table, bool with_deadlines) {
   ASSERT(!cache_->has_rows(table));
   Table& dropped = tables_[table];
   row_count_ -= dropped.keys.size();
+  dropped_key_bytes_ += dropped.keys.unshared_bytes() + dropped.keys.memory_bytes();
+  dropped.cursor.forget();
   dead_.add_table(std::exchange(dropped.keys, {}), std::exchange(dropped.garbage, {}));
   backend_.append_local(next_row_, table_tombstone(dropped.name, with_deadlines));
   dead_.add(next_row_++);
@@ -344,7 +359,7 @@ void Tables::check_key(TableId table, std::string_view key) const {
   ASSERT(!tables_[table].garbage.contains(indexed));
   if (cached == nullptr) return;
   ASSERT(cached->id >= indexed);
-  ASSERT(cached->is_ahead_of_index == (cached->id != indexed));
+  ASSERT(cached->is_ahead_of_index() == (cached->id != indexed));
 }
 
 }  // namespace service

@@ -24,7 +24,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/base/key_map.h"
+#include "core/base/key_cursor.h"
 #include "core/base/key_sorter.h"
 #include "core/base/result.h"
 #include "core/service/state/dead_rows.h"
@@ -34,6 +34,7 @@
 #include "core/service/state/row_set.h"
 #include "core/service/state/table_keys.h"
 #include "core/service/state/tombstones.h"
+#include "io/slice.h"
 #include "storage/sqlite/backend.h"
 #include "storage/sqlite/recent_rows.h"
 
@@ -69,14 +70,25 @@ class Tables final : public TableKeys {
   std::uint64_t key_memory_bytes() const;
   const RowCache& cache() const { return *cache_; }
 
-  // A view is valid until the next call. An error is the disk's.
-  base::Result<std::optional<std::string_view>> get(TableId table, std::string_view key, ReadKind kind = ReadKind::scan);
+  // A view is valid until the next call. An error is the disk's. Unless `may_wait`, it fails as `unavailable` instead of waiting for that.
+  base::Result<std::optional<std::string_view>> get(TableId table, std::string_view key, ReadKind kind = ReadKind::scan,
+                                                    bool may_wait = true);
+  // Returns the ID of the row with the key's value, or nullopt if the key does not exist.
+  std::optional<std::uint64_t> newest_row(TableId table, std::string_view key) const;
   // Allocates what get() needs for a large row. If that throws, nothing has changed.
   void reserve_for(TableId table, std::string_view key) {
     if (!large_rows_.empty()) reserve_if_large(table, key);
   }
   // The size of the stored row if it exceeds `small_row_bytes_max`, without reading it.
   std::optional<std::size_t> size_if_large(TableId table, std::string_view key) const;
+
+  // These prepare a snapshot. While the first is set, no further row gets ahead of the index. The second returns true once none is.
+  void keep_index_exact(bool keeps) { keeps_index_exact_ = keeps; }
+  bool make_index_exact(io::Slice slice);
+  // Returns the keys of the tables below `end`, for another thread. Requires: the index is exact.
+  std::vector<base::KeyMap> snapshot_keys(TableId end);
+  // Grows by the memory that only snapshots can still use.
+  std::uint64_t unshared_bytes() const;
 
   // The ID of the next change. The store records it, because the highest row may be erased.
   std::uint64_t next_row() const { return next_row_; }
@@ -110,24 +122,22 @@ class Tables final : public TableKeys {
  private:
   struct Table {
     std::string name;
-    base::KeyMap keys{};  // to encoded RowIds, of which the superseded ones may be deleted by now
+    base::KeyMap keys{};                    // to encoded RowIds, of which the superseded ones may be deleted by now
+    mutable base::KeyMap::Cursor cursor{};  // at the last key that seek() has found
     // Each table limits its own, or the many small rows of one would allow as many large garbage rows in another.
     RowSet garbage{};
     std::uint64_t swept_to = 0;
     bool deletes_at_once = false;
   };
 
-  // Returns nullopt if the key does not exist.
-  std::optional<std::uint64_t> newest_row(TableId table, std::string_view key) const;
-  base::Result<std::string_view> value_in(std::uint64_t id, TableId table, std::string_view key, ReadKind kind);
   bool may_cache(std::string_view key, std::string_view value) const { return key.size() + value.size() <= options_.recent_value_bytes; }
   void reserve_if_large(TableId table, std::string_view key);
   void evict_excess(ReadKind kind);
   void evict(CachedRow& row);
+  void catch_up_index(CachedRow& row);
   bool remove(TableId table, std::string_view key);
   void kill_obsolete_rows(std::uint64_t tombstone);
   void discard(std::uint64_t row);
-  void set_newest_row(TableId table, std::string_view key, std::uint64_t id);
   bool put_in_index(TableId table, std::string_view key, std::uint64_t id, const CachedRow* cached);
   void supersede(Table& table, std::string_view encoded, const CachedRow* cached, RowIds* kept);
   void sweep(Table& table);
@@ -139,6 +149,8 @@ class Tables final : public TableKeys {
   std::unique_ptr<RowCache> cache_;  // not null; the pointer lets the tables move
   sqlite::GrowingLimit cache_limit_{options_};
   std::size_t rows_per_key_max_ = 2;
+  bool keeps_index_exact_ = false;
+  std::uint64_t dropped_key_bytes_ = 0;  // the part of unshared_bytes() that dropped tables have
   std::vector<Table> tables_;
   base::KeySorter loaded_;  // while the store opens; each key begins with its table's ID as a varint
   std::string loaded_key_;

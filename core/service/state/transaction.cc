@@ -1,6 +1,7 @@
 #include "core/service/state/transaction.h"
 
 #include <algorithm>
+#include <exception>
 #include <tuple>
 #include <utility>
 
@@ -8,6 +9,7 @@
 #include "core/base/utf8.h"
 #include "core/service/protocol.h"
 #include "core/service/state/earlier/failed_list.h"
+#include "core/service/state/row_fetch.h"
 #include "io/work_list.h"
 #include "lockstep/encoding.h"
 
@@ -26,17 +28,36 @@ std::size_t logged_bytes(const Draft& draft) {
   return draft.row_bytes() + kChangePrefixBytesMax * draft.changes().size();
 }
 
+lockstep::Error table_error(lockstep::Code code, const std::string& table, std::string_view why) {
+  return {code, "lockstep: the table \"" + table + "\" " + std::string(why)};
+}
+
 }  // namespace
 
+void make_sendable(lockstep::Error& error) {
+  if (error.code < lockstep::Code::cancelled || error.code > lockstep::Code::unauthenticated) error.code = lockstep::Code::unknown;
+  error.message = base::to_valid_utf8(std::string_view(error.message).substr(0, kErrorBytesMax));
+}
+
+lockstep::Error changed_by_read(const std::string& table) {
+  return table_error(lockstep::Code::internal, table, "was changed by a read handler");
+}
+
+lockstep::Error undecodable_row(const std::string& table) {
+  return table_error(lockstep::Code::internal, table,
+                     "has a row that does not fit its types; a type has changed, or a string field is not UTF-8");
+}
+
 Transaction::Transaction(const Schema& schema, Draft& tables, io::Budget& budget, RowLossListener* loss_listener, const RowCheck* row_check,
-                         WorkObserver* observer, HandlerWatch* watch)
+                         WorkObserver* observer, HandlerWatch* watch, RowFetch* fetch)
     : schema_(schema),
       tables_(tables),
       budget_(budget),
       loss_listener_(loss_listener),
       row_check_(row_check),
       observer_(observer),
-      watch_(watch) {
+      watch_(watch),
+      fetch_(fetch) {
   ASSERT(schema.definition().run.rows == nullptr);
   schema.definition().run.rows = this;
 }
@@ -60,10 +81,7 @@ base::Result<Outcome> Transaction::run(const std::function<Outcome()>& handler, 
   tracks_scans = false;
   if (!status_) return base::fail(status_.error());
   if (interruption) outcome = *std::exchange(interruption, std::nullopt);
-  if (auto* const error = std::get_if<lockstep::Error>(&outcome)) {
-    if (error->code < lockstep::Code::cancelled || error->code > lockstep::Code::unauthenticated) error->code = lockstep::Code::unknown;
-    error->message = base::to_valid_utf8(std::string_view(error->message).substr(0, kErrorBytesMax));
-  }
+  if (auto* const error = std::get_if<lockstep::Error>(&outcome)) make_sendable(*error);
   if (!lockstep::detail::is_success(outcome)) tables_.roll_back();
   return outcome;
 }
@@ -88,32 +106,59 @@ bool Transaction::is_progress_row(TableId table, std::string_view key) const {
 std::optional<std::string_view> Transaction::get(TableId table, std::string_view key) {
   if (reads_ != nullptr && !is_progress_row(table, key)) reads_->add_row(table, key);
   tables_.reserve_for(table, key);
-  return read(table, key);
+  return read(table, key, fetch_ != nullptr);
 }
 
-std::optional<std::string_view> Transaction::read(TableId table, std::string_view key) noexcept {
+std::optional<std::string_view> Transaction::read(TableId table, std::string_view key, bool may_abandon) noexcept {
   budget_.pay(io::Work::operation);
+  ++read_count_;
   if (observer_ != nullptr && table < schema_.own_table_count()) observer_->on_read(table, key);
   if (watch_ != nullptr) watch_->set_reading(true);
   const base::Result<std::optional<std::string_view>> value =
-      tables_.get(table, key, sought_key_ == key ? ReadKind::scan : ReadKind::lookup);
+      tables_.get(table, key, sought_key_ == key ? ReadKind::scan : ReadKind::lookup, !may_abandon);
   if (watch_ != nullptr) watch_->set_reading(false);
   if (value) return *value;
+
+  const bool is_cold = may_abandon && value.error().code == base::Code::unavailable;
+  if (is_cold && !want_cold_row(table, key)) return read(table, key, false);
   status_ = base::fail(value.error());
   has_lost_row = true;
+  is_abandoned = is_cold;
+  if (is_cold) return std::string_view();
+
+  if (fetch_ != nullptr) std::exchange(fetch_, nullptr)->reset();
   if (loss_listener_ != nullptr) loss_listener_->on_row_lost(value.error());
   return std::string_view();
+}
+
+// No exception can leave a handler that is being left already, so it must get the true value.
+bool Transaction::want_cold_row(TableId table, std::string_view key) {
+  using lockstep::detail::Seek;
+  if (std::uncaught_exceptions() > 0) return false;
+  std::optional<RowFetch::Scan> scan;
+  if (sought_key_ && sought_key_->ends_with(key)) {
+    const auto& indexes = schema_.definition().indexes;
+    const auto index = std::ranges::find(indexes, sought_table_, &lockstep::detail::IndexDefinition::entries);
+    const bool is_by_index = index != indexes.end() && index->table == table;
+    if (is_by_index || (sought_table_ == table && sought_key_ == key)) {
+      const Seek onward = has_sought_backward_ ? Seek::before : Seek::after;
+      scan = {sought_table_, *sought_key_, onward, is_by_index ? index->key_in : nullptr, read_count_};
+    }
+  }
+  return fetch_->want(tables_.applied(), table, key, scan, budget_);
 }
 
 std::optional<std::string_view> Transaction::seek(TableId table, std::string_view key, lockstep::detail::Seek where) {
   budget_.pay(io::Work::operation);
   sought_key_ = tables_.seek(table, key, where);
+  sought_table_ = table;
+  has_sought_backward_ = where == lockstep::detail::Seek::before || where == lockstep::detail::Seek::last;
   if (observer_ != nullptr && sought_key_ && table < schema_.own_table_count()) observer_->on_read(table, *sought_key_);
   return sought_key_;
 }
 
 void Transaction::put(TableId table, std::string_view key, std::string_view value) noexcept {
-  if (!may_write_) refuse(lockstep::Code::internal, table, "was changed by a read handler");
+  if (!may_write_) interrupt(changed_by_read(tables_.name(table)));
   if (table < schema_.own_table_count() && key.size() + value.size() > kRowBytesMax) {
     refuse(lockstep::Code::resource_exhausted, table, "cannot hold a row of more than 64 MiB");
     is_too_large = schema_.definition().reads_may_throw;
@@ -160,7 +205,7 @@ void Transaction::check_outcome_size() {
 }
 
 bool Transaction::erase(TableId table, std::string_view key) noexcept {
-  if (!may_write_) refuse(lockstep::Code::internal, table, "was changed by a read handler");
+  if (!may_write_) interrupt(changed_by_read(tables_.name(table)));
   if (reads_ != nullptr) reads_->add_row(table, key);  // the result says whether the row existed
   budget_.pay(io::Work::row_added);
   const bool existed = tables_.erase(table, key);
@@ -193,7 +238,8 @@ bool Transaction::has_failed(TableId table, std::string_view key) {
   note_start(table);
   if (tables_.size(schema_.parked()) == 0) return false;
   Deadline timer{{}, tables_.name(table), std::string(key)};
-  if (!lockstep::detail::decode(get(table, key).value_or(""), timer.at)) return false;
+  if (reads_ != nullptr) reads_->add_row(table, key);
+  if (!lockstep::detail::decode(read(table, key, false).value_or(""), timer.at)) return false;
   const std::optional<Deadline> parked = find_parked(schema_, tables_, std::move(timer));
   return parked && is_failure(parked->reason);
 }
@@ -213,12 +259,10 @@ void Transaction::unpark(const Deadline& work) {
   if (const std::optional<Deadline> parked = find_parked(schema_, tables_, work)) erase(schema_.parked(), key_of(*parked));
 }
 
-void Transaction::on_undecodable(TableId table) {
-  refuse(lockstep::Code::internal, table, "has a row that does not fit its types; a type has changed, or a string field is not UTF-8");
-}
+void Transaction::on_undecodable(TableId table) { interrupt(undecodable_row(tables_.name(table))); }
 
 void Transaction::refuse(lockstep::Code code, TableId table, std::string_view why) {
-  interrupt(lockstep::Error{code, "lockstep: the table \"" + tables_.name(table) + "\" " + std::string(why)});
+  interrupt(table_error(code, tables_.name(table), why));
 }
 
 }  // namespace service

@@ -15,6 +15,13 @@
 
 namespace service::inline lockstep_internal {
 
+class RowFetch;
+
+// Gives a handler's error a valid code, and a text that a client can receive.
+void make_sendable(lockstep::Error& error);
+lockstep::Error changed_by_read(const std::string& table);
+lockstep::Error undecodable_row(const std::string& table);
+
 class RowLossListener {
  public:
   // A row cannot be read. The running handler, if there is one, has not been left yet.
@@ -27,8 +34,10 @@ class RowLossListener {
 class Transaction final : public lockstep::detail::Rows {
  public:
   // The service's tables use it until it is destroyed, which drops the changes that were not committed. The pointers may be null.
+  // With `fetch`, a cold row abandons the transaction: its status becomes an error, and `is_abandoned` says that this is not the disk's.
   Transaction(const Schema& schema, Draft& tables, io::Budget& budget, RowLossListener* loss_listener = nullptr,
-              const RowCheck* row_check = nullptr, WorkObserver* observer = nullptr, HandlerWatch* watch = nullptr);
+              const RowCheck* row_check = nullptr, WorkObserver* observer = nullptr, HandlerWatch* watch = nullptr,
+              RowFetch* fetch = nullptr);
   ~Transaction();
   Transaction(const Transaction&) = delete;
   Transaction& operator=(const Transaction&) = delete;
@@ -75,7 +84,8 @@ class Transaction final : public lockstep::detail::Rows {
   void unpark(const Deadline& work);
 
  private:
-  std::optional<std::string_view> read(TableId table, std::string_view key) noexcept;
+  std::optional<std::string_view> read(TableId table, std::string_view key, bool may_abandon) noexcept;
+  bool want_cold_row(TableId table, std::string_view key);
   bool is_progress_row(TableId table, std::string_view key) const;
   void note_start(TableId table);
   void check_outcome_size();
@@ -101,7 +111,12 @@ class Transaction final : public lockstep::detail::Rows {
   const RowCheck* row_check_;
   WorkObserver* const observer_;
   HandlerWatch* const watch_;
-  std::optional<std::string> sought_key_;  // the result of the last seek()
+  RowFetch* fetch_;
+  std::size_t read_count_ = 0;
+  // These are of the last seek().
+  std::optional<std::string> sought_key_;
+  TableId sought_table_ = 0;
+  bool has_sought_backward_ = false;
 };
 
 }  // namespace service

@@ -40,6 +40,7 @@ class TestMember final : private node::ServerListener, private io::Completion {
     std::unique_ptr<lockstep::Service> service = make_service();
     if (!has_other_messages) REQUIRE(validate(*service).has_value());
     Options own = options;
+    own.make_service = make_service;
     if (is_client_admin && !lockstep::detail::definition_of(*service).authenticator) {
       own.is_admin_peer = [](std::string_view peer) { return peer.starts_with("client:"); };
     }

@@ -34,6 +34,8 @@ class Features : public lockstep::Service {
     on_version(1, &Features::note_version);
     if (version < 2) return;
     method("Owned", &Features::owned).since(2).position_field("key");
+    method("Report", &Features::report).since(2).long_read().allow_stale();
+    method("Export", &Features::export_next).since(2).long_read().position_field("key");
     on_version(2, &Features::note_version);
     by_owner_.emplace(this, "by_owner", rows, &Row::owner, lockstep::since(2));
     const auto name_of = [](const Row& row) { return row.name().empty() ? std::nullopt : std::optional<std::string>(row.name()); };
@@ -45,6 +47,7 @@ class Features : public lockstep::Service {
   using Service::idempotency_keys;
   using Service::oldest_version;
   using Service::on_version;
+  using Service::reads_may_throw;
 
   // Appends the version to the row `versions`.
   void note_version(lockstep::Write& at) { append_to("versions", std::to_string(at.version)); }
@@ -162,6 +165,26 @@ class Features : public lockstep::Service {
     const auto next = by_owner_->find(request.owner(), request.key() + '\0').first();
     if (!next) return lockstep::End();
     request.set_key(next->first);
+    return next->second;
+  }
+
+  Row report(const Row& request) const {
+    Row all;
+    const auto add = [&all](const auto& scan) {
+      for (const auto& [key, row] : scan) {
+        all.mutable_value()->append(key + "=" + row.value() + " ");
+        all.set_count(all.count() + 1);
+      }
+    };
+    request.owner().empty() ? add(rows.with_prefix(request.key())) : add(by_owner_->find(request.owner()));
+    return all;
+  }
+
+  lockstep::Next<Row> export_next(const lockstep::Read& /*at*/, Row& request) const {
+    const auto next = rows.from(request.key() + '\0').first();
+    if (!next) return lockstep::End();
+    request.set_key(next->first);
+    if (next->second.value() == "secret") return lockstep::Skip();
     return next->second;
   }
 

@@ -32,6 +32,42 @@ TEST_CASE("a member serves calls before it is ready, and keeps their data") {
   CHECK(value_of(member.members()).at(0).client_urls.empty());
 }
 
+TEST_CASE("a function of the program reads one state while the member takes writes") {
+  const Rig rig;
+  const lockstep::Member member = rig.start();
+  value_of(member.call<Row>("Put", row("a", "old")).get());
+  const auto read_around_write = [&member](const Features& features, const lockstep::Read& at) {
+    const std::string before = features.rows.get("a")->value();
+    const bool has_written = static_cast<bool>(member.call<Row>("Put", row("a", "new")).get());
+    return std::string(at.caller) + " sees " + before + " and " + features.rows.get("a")->value() +
+           (has_written ? "" : ", but cannot write");
+  };
+  CHECK(value_of(member.read<Features>(read_around_write, {.caller = "ann"})) == "ann sees old and old");
+  CHECK(value_of(member.read<Features>([](const Features& features) { return features.rows.get("a")->value(); })) == "new");
+  CHECK(value_of(member.call<Row>("Report", row("a")).get()).value() == "a=new ");
+
+  const auto throws = [](const Features& features) { return features.rows.get("missing").value(); };
+  CHECK(says(error_of(member.read<Features>(throws)), "threw an exception: "));
+}
+
+TEST_CASE("a timeout and a stop end a function that reads for ever") {
+  const Rig rig;
+  lockstep::Member member = rig.start();
+  REQUIRE(text_of(member.wait_until_ready()) == "none");
+  std::atomic<bool> has_begun = false;
+  const auto endless = [&has_begun](const Features& features) {
+    for (has_begun = true; !features.rows.empty();) std::this_thread::yield();
+    return 0;
+  };
+  CHECK(error_of(member.read<Features>(endless, {.timeout = 200ms})).code == Code::deadline_exceeded);
+
+  has_begun = false;
+  std::future<Result<int>> read = std::async(std::launch::async, [&] { return member.read<Features>(endless); });
+  while (!has_begun) std::this_thread::sleep_for(1ms);
+  member.stop();
+  CHECK(error_of(read.get()).code == Code::unavailable);
+}
+
 TEST_CASE("start() returns what is wrong") {
   Rig rig;
   const auto refusal = [&rig](const std::string& name, const std::string& value) {

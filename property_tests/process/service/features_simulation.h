@@ -17,8 +17,7 @@ struct FirstFeatures : Features {
 struct FeaturesSimulation : lockstep::Simulation<Features> {
   using Row = features::Row;
 
-  explicit FeaturesSimulation(std::function<std::unique_ptr<Features>()> make = [] { return std::make_unique<Features>(); })
-      : Simulation(std::move(make)) {
+  explicit FeaturesSimulation(std::function<std::unique_ptr<Features>()> make = make_throwing) : Simulation(std::move(make)) {
     upgrade_from<FirstFeatures>();
     fake(&Features::sends, [](lockstep::TestContext& test, const Row& /*row*/, const lockstep::Delivery& /*delivery*/) {
       using Response = lockstep::Result<std::string>;
@@ -40,7 +39,18 @@ struct FeaturesSimulation : lockstep::Simulation<Features> {
     action("list", 1, [](lockstep::TestClient& client) { read_some(client, "List", draw_prefix(client)); });
     action("feed", 1, [](lockstep::TestClient& client) { read_some(client, "Feed", draw_owner(client)); });
     action("owned", 1, [](lockstep::TestClient& client) { read_some(client, "Owned", draw_owner(client)); });
+    action("report", 2, [](lockstep::TestClient& client) {
+      static_cast<void>(client.call<Row>("Report", client.chance(50) ? draw_prefix(client) : draw_owner(client)));
+    });
+    action("export", 2, [](lockstep::TestClient& client) { read_some(client, "Export", {}); });
     eventually("the outbox is empty", [](const Features& features) { return features.sends.empty(); });
+  }
+
+  // The services of the first version and of KeysSimulation wait for the disk instead.
+  static std::unique_ptr<Features> make_throwing() {
+    auto service = std::make_unique<Features>();
+    service->reads_may_throw();
+    return service;
   }
 
   void add_call(const std::string& method, std::uint32_t weight) {

@@ -185,11 +185,13 @@ Execution execute(lockstep::Service& service, Tables& tables, const Moment& mome
   }
   const std::unique_ptr<google::protobuf::Message> request(call.request->New());
   request->CopyFrom(*call.request);
+  std::string moved;
   Execution execution = run_handler(definition, tables, moment, call.caller, false, [&](lockstep::Write& at, std::string& response) {
     definition.run.rows->tracks_scans = true;
-    return run_cursor(method, at, *request, response);
+    return run_cursor(method, at, *request, response, moved);
   });
-  execution.next_request = lockstep::detail::encode(*request);
+  const bool has_moved = execution.answer.code == 0 && !execution.waits_for && !execution.is_end;
+  execution.next_request = lockstep::detail::encode(has_moved ? *request : *call.request);
   return execution;
 }
 

@@ -31,6 +31,14 @@ std::vector<Execution> StreamCheck::next_steps(Tables& tables, const Moment& mom
   return steps;
 }
 
+void StreamCheck::restart(const Call& first) {
+  call_ = first;
+  requests_ = {lockstep::detail::encode(*first.request)};
+  last_.reset();
+  first_positions_.clear();
+  seen_rows_.clear();
+}
+
 bool StreamCheck::is_quiet(const Execution& step) const { return step.waits_for || repeats(step.answer); }
 
 void StreamCheck::accept(const Execution& step, const Tables& tables) {

@@ -31,6 +31,8 @@ class StreamCheck {
   // What a member with these rows may do next; never a skip. Call it for states in their order, because the member may have skipped rows
   // in any of them.
   std::vector<Execution> next_steps(Tables& tables, const Moment& moment);
+  // Forgets all messages. `first` is the call that has opened the stream.
+  void restart(const Call& first);
   bool has_message() const { return last_.has_value(); }
   // Whether the step gives the client nothing new.
   bool is_quiet(const Execution& step) const;

@@ -371,6 +371,10 @@ bool ServiceOracle::is_unknown(const OpenCall& open, const rpc::Status& status) 
     return open.call.method->is_write && !open.call.rejection && writes_.at(key_of(open.call)).without_session > open.committed_before;
   }
   if (is_refusal_after_crashes(status)) return !open.call.method->is_write && ever_disabled_.contains(open.call.method->name);
+  if (status == ::service::long_stream_broken() || status == ::service::long_read_stalled()) return open.call.method->is_long;
+  if (status == ::service::long_read_outgrown("memory"))
+    return plan_.sizes.contains("long_key_bytes_max") || plan_.sizes.contains("memory_limit_bytes");
+  if (status == ::service::long_read_outgrown("disk space")) return open.call.method->is_long;
   if (status == ::service::status_of(node::ErrorId::corrupt)) return had_corrupt_alarm_;
   if (status == ::service::status_of(node::ErrorId::no_space)) {
     return plan_.sizes.contains("quota_backend_bytes") || replay_.alarms().was_active(etcdserverpb::NOSPACE) || may_fill_disks(plan_);

@@ -172,6 +172,7 @@ class RestoredService final : public Restoration {
     options.config.quota_backend_bytes = quota_bytes_;
     options.config.finalizes_manually = true;
     options.config.awaits_founding = true;
+    options.make_service = backup_.workload.make_service;
     options.checks_invariants = true;
     options.tuning.log_segment_bytes = tuning.log_segment_bytes;
     if (definition.authenticator) options.admins = {std::string(kAdministrator)};
@@ -284,7 +285,7 @@ class RestoredService final : public Restoration {
     std::erase_if(workload.checks, [](const lockstep::detail::Check& check) { return check.uses_fakes; });
     Counts counts;
     Reference reference(workload, backup_.plan.seed, findings_, counts);
-    Replay replay(workload.definition(), reference, false);
+    Replay replay(workload.definition(), reference, may_fill_disks(backup_.plan));
     WorkOracle work(workload, replay, findings_);
     for (const base::Entry& old : std::span(backup_.oracle.entries()).first(backup_.applied.value()))
       work.on_applied({}, replay.apply(old));

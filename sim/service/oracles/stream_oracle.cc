@@ -9,7 +9,7 @@ namespace sim::service::inline lockstep_internal {
 StreamOracle::Id StreamOracle::on_opened(OperationName name, const Call& call, base::Duration now, SinceRefused since_refused) {
   ++counts_["streams_opened"];
   const PastState present{states_.last_index(), reference_.tables(), reference_.moment};
-  streams_.emplace(++opened_count_, Stream{name, StreamCheck(reference_, call), now, present, std::move(since_refused)});
+  streams_.emplace(++opened_count_, Stream{name, StreamCheck(reference_, call), now, present, std::move(since_refused), call});
   return opened_count_;
 }
 
@@ -20,15 +20,27 @@ void StreamOracle::excuse_refused(base::Duration now) {
   }
 }
 
+bool StreamOracle::take_step(Stream& stream, const Event& event) {
+  for (const Execution& step : stream.check.next_steps(stream.state.tables, stream.state.moment)) {
+    if (step.waits_for || step.answer != event.answer || step.is_end != event.is_end) continue;
+    if (event.answer.code == 0 && !event.is_end) stream.check.accept(step, stream.state.tables);
+    return true;
+  }
+  return false;
+}
+
 // Taking the earliest state that fits leaves the most states for the later messages.
 bool StreamOracle::find_step(Stream& stream, const Answer& answer, bool is_end) {
-  do {
-    for (const Execution& step : stream.check.next_steps(stream.state.tables, stream.state.moment)) {
-      if (step.waits_for || step.answer != answer || step.is_end != is_end) continue;
-      if (answer.code == 0 && !is_end) stream.check.accept(step, stream.state.tables);
-      return true;
-    }
-  } while (states_.advance(stream.state));
+  const Event event{answer, is_end};
+  const bool is_long = stream.first_call.method->is_long;
+  if (is_long) stream.events.push_back(event);
+  if (take_step(stream, event)) return true;
+
+  while (states_.advance(stream.state)) {
+    if (is_long) stream.check.restart(stream.first_call);
+    const auto fits = [&stream](const Event& one) { return take_step(stream, one); };
+    if (is_long ? std::ranges::all_of(stream.events, fits) : fits(event)) return true;
+  }
   return false;
 }
 
@@ -41,7 +53,9 @@ void StreamOracle::on_message(Id id, const std::string& message) {
   // This checks the handler itself.
   if (stream.check.call().method->since <= reference_.moment.version) reference_.perform(stream.check.call());
   if (find_step(stream, {0, message}, false)) return;
-  reject(stream, "a message that is old, or that does not follow its last one (" + answer_text(stream.check.call(), {0, message}) + ")");
+  const std::string what = stream.first_call.method->is_long ? "a message that no state gives together with its earlier ones"
+                                                             : "a message that is old, or that does not follow its last one";
+  reject(stream, what + " (" + answer_text(stream.check.call(), {0, message}) + ")");
 }
 
 void StreamOracle::on_ended(Id id, const rpc::Status& status) {

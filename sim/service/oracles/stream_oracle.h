@@ -2,6 +2,7 @@
 //
 //   - The first message is the reference's at some moment after the stream was opened.
 //   - Each later message is the reference's at the same or a later moment. A cursor's follows from the position of the one before.
+//   - All messages of a long read, and its end, are the reference's at one moment.
 //   - A cursor has no gap (stream_check.h), and a live query repeats no message, not even when its client resumes it.
 //   - At the end of the run, an open stream has caught up.
 #pragma once
@@ -11,6 +12,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "core/rpc/status.h"
 #include "sim/service/model/past_states.h"
@@ -51,15 +53,22 @@ class StreamOracle {
   std::optional<Lag> at_end(std::optional<base::Duration> caught_up_to);
 
  private:
+  struct Event {
+    Answer answer;
+    bool is_end = false;
+  };
   struct Stream {
     OperationName name;
     StreamCheck check;
     base::Duration opened_at{};  // or when it was last refused
     PastState state;             // the earliest that can have given the last message
     SinceRefused since_refused;
+    Call first_call;
+    std::vector<Event> events = {};  // of a long read
     std::optional<base::Duration> reading_since = {};
   };
 
+  static bool take_step(Stream& stream, const Event& event);
   bool find_step(Stream& stream, const Answer& answer, bool is_end);
   bool lags(const Stream& stream, base::Duration since);
   void reject(Stream& stream, const std::string& what);

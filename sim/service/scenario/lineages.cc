@@ -17,6 +17,7 @@ class ServiceLineages final : public LineageApplication {
 
   std::unique_ptr<node::Application> make(const io::World& world, const node::Config& config, const node::Tuning& tuning) const override {
     ::service::Options options;
+    options.make_service = workload_.make_service;
     options.config = config;
     options.tuning.log_segment_bytes = tuning.log_segment_bytes;
     options.tuning.state_check_interval = tuning.state_check_interval;

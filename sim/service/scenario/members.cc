@@ -31,7 +31,9 @@ class ProcessWatch final : public ::service::HandlerWatch {
 
   void enter(const ::service::RunningHandler& handler) override {
     running_ = &handler;
-    is_dead_ = is_dead_ || events_.crashes(handler, disk_);
+    // A simulated process can die only within a turn, and a long read runs in a job.
+    const bool is_in_job = handler.may_block && handler.role == ::service::HandlerRole::method;
+    is_dead_ = is_dead_ || (!is_in_job && events_.crashes(handler, disk_));
     if (is_dead_ && !note_at_death_ && events_.note != nullptr) note_at_death_ = *events_.note;
     if (outer_ != nullptr) outer_->enter(handler);
   }
@@ -55,7 +57,7 @@ class ServiceMember final : public MemberSetup {
   ServiceMember(const Workload& workload, Settings settings, std::uint32_t version, std::unique_ptr<Outside> outside, MemberEvents events)
       : workload_(workload), settings_(std::move(settings)), version_(version), outside_(std::move(outside)), events_(std::move(events)) {}
 
-  std::unique_ptr<node::Application> make_application(const io::World& world) const override {
+  std::unique_ptr<lockstep::Service> make_service() const {
     std::unique_ptr<lockstep::Service> service = workload_.make_previous ? workload_.make_previous() : nullptr;
     if (service == nullptr || settings_.has_fixes || lockstep::detail::definition_of(*service).version < version_)
       service = workload_.make_service();
@@ -71,6 +73,12 @@ class ServiceMember final : public MemberSetup {
     definition.session_timeout = settings_.session_timeout.value_or(definition.session_timeout);
     if (definition.keys_since > version_) definition.keys_since = lockstep::detail::kNoVersion;
     definition.keys = settings_.keys.value_or(definition.keys);
+    return service;
+  }
+
+  std::unique_ptr<node::Application> make_application(const io::World& world) const override {
+    std::unique_ptr<lockstep::Service> service = make_service();
+    Definition& definition = lockstep::detail::definition_of(*service);
     outside_->connect(definition);
     if (events_.plant) events_.plant(definition);
     if (events_.wrong_build != nullptr) events_.wrong_build->change(definition, world);
@@ -78,6 +86,7 @@ class ServiceMember final : public MemberSetup {
     if (definition.authenticator) options.admins = {std::string(kAdministrator)};
     else options.is_admin_peer = may_be_operator;
     options.config.host_whitelist = {"m", "member"};  // the hosts in the simulated HTTP requests
+    options.make_service = [this] { return make_service(); };
     options.has_edits = true;
     options.checks_invariants = true;
     options.config.tools = std::make_shared<SimulatedTools>();

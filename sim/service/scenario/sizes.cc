@@ -67,6 +67,10 @@ constexpr std::array kServiceLimits = {
     ServiceLimit{"comparison_slice_steps", 1, 5, &Limits::comparison_slice_steps},
     ServiceLimit{"tick_bytes_max", 1, 300, &Limits::tick_bytes_max},
     ServiceLimit{"large_outcome_bytes", 1, 300, &Limits::large_outcome_bytes},
+    ServiceLimit{"abandoned_runs_max", 1, 3, &Limits::abandoned_runs_max},
+    ServiceLimit{"long_reads_max", 1, 2, &Limits::long_reads_max},
+    ServiceLimit{"long_batch_bytes", 1, 100, &Limits::long_batch_bytes},
+    ServiceLimit{"long_key_bytes_max", 1, 2000, &Limits::long_key_bytes_max},
 };
 
 // Only the store of a service uses these.

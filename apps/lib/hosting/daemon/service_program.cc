@@ -261,6 +261,7 @@ Parsed<Member> ServiceProgram::make_member(const Settings& settings, const Host&
   options.has_edits = boolean_of(settings, "enable-edit");
   options.skipped_checks = {boolean_of(settings, "unsafe-skip-replay-check"), boolean_of(settings, "unsafe-skip-index-check"),
                             boolean_of(settings, "unsafe-skip-schema-check")};
+  options.make_service = make_service_;
   options.handler_watch = monitor_;
   options.libraries = libraries_;
   member.make_application = [this, options, handler_timeout, directory = member.options.data_directory](const io::World& world,

@@ -219,6 +219,7 @@ void EmbeddedMember::run() {
       options.local_port = std::make_shared<service::LocalPort>(world);
       port_ = options.local_port.get();
       options.cluster_listener = this;
+      options.find_function = [this](std::uint64_t id) { return functions_.find(id); };
     });
     const std::optional<Error> refusal = run_program(program);
     if (refusal) report_end(refusal);

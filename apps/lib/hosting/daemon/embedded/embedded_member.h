@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "apps/lib/hosting/daemon/embedded/caller.h"
+#include "apps/lib/hosting/daemon/embedded/lent_functions.h"
 #include "apps/lib/hosting/daemon/embedded/loop_calls.h"
 #include "apps/lib/hosting/daemon/embedded/task_thread.h"
 #include "apps/lib/hosting/daemon/handlers/handler_notes.h"
@@ -52,6 +53,7 @@ class EmbeddedMember final : private hosting::Owner, private service::ClusterLis
   base::Status try_founding(hosting::Deadline deadline);
 
   hosting::Caller& caller() { return *caller_; }
+  hosting::LentFunctions& functions() { return functions_; }
 
  private:
   enum class Stage : std::uint8_t { starting, listening, ready, ended, released };
@@ -89,6 +91,7 @@ class EmbeddedMember final : private hosting::Owner, private service::ClusterLis
   const bool is_told_to_join_;  // by the environment
   std::vector<std::filesystem::path> directories_;
   hosting::Watchdog watchdog_;
+  hosting::LentFunctions functions_;
   std::shared_ptr<hosting::CallQueue> queue_;
   std::unique_ptr<hosting::TaskThread> callbacks_;
   std::unique_ptr<hosting::TaskThread> parser_;

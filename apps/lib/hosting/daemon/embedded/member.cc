@@ -5,6 +5,7 @@
 
 #include "apps/lib/client/call_check.h"
 #include "apps/lib/hosting/daemon/embedded/embedded_member.h"
+#include "core/service/protocol.h"
 
 namespace lockstep {
 
@@ -99,6 +100,21 @@ std::optional<Error> Member::begin_call(std::string_view method, const google::p
   if (!found) return found.error();
   found->bytes = request.SerializeAsString();
   return member_->caller().begin_call(std::move(*found), std::move(options), std::move(sink));
+}
+
+std::optional<Error> Member::run_long(const detail::LongFunction& function, CallOptions options) const {
+  if (member_ == nullptr) return detail::member_moved_from();
+  const auto promise = std::make_shared<std::promise<std::optional<Error>>>();
+  std::future<std::optional<Error>> future = promise->get_future();
+  const auto take = [promise](const Result<std::string>& end) { promise->set_value(end ? std::nullopt : std::optional(end.error())); };
+
+  const std::uint64_t id = member_->functions().lend(function);
+  std::optional<Error> error =
+      member_->caller().begin_call({service::ClientPool::Kind::read, std::string(service::kLocalFunctionPath), std::to_string(id)},
+                                   std::move(options), {nullptr, false, take});
+  if (!error) error = future.get();
+  member_->functions().take_back(id);
+  return error;
 }
 
 std::optional<Error> Member::begin_stream(std::string_view method, const google::protobuf::Message& request, CallOptions options,
