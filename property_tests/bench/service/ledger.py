@@ -6,17 +6,19 @@ Each transfer has two random accounts. Each cluster's books are audited at its e
 import argparse
 import contextlib
 import itertools
+import json
 import re
 import statistics
 import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from property_tests.bench.service import callgrind
-from property_tests.bench.service.harness import (Cluster, Program, Result, add_common_flags, fresh_cluster, positive, print_table,
-                                                  run_command, summarize)
+from property_tests.bench.service.harness import (Cluster, Program, Result, add_common_flags, fresh_cluster, get, positive,
+                                                  print_table, run_command, summarize)
 
 CLIENTS = {1: 100, 100: 32, 1000: 8}  # by the size of a batch; enough to saturate a small machine
 ITEMS_PER_REQUEST_MAX = 1000
@@ -103,6 +105,11 @@ def measure_latency(options: argparse.Namespace) -> None:
     print_table(['', 'batch', 'transfers/s', 'p50, ms', 'p99, ms', 'p99 / p50'], rows)
 
 
+def peak_mib(cluster: Cluster) -> float:
+    status = Path(f'/proc/{cluster.processes[0].pid}/status').read_text()
+    return int(re.findall(r'VmHWM:\s*(\d+) kB', status)[0]) / 1024
+
+
 def measure_restarts(options: argparse.Namespace) -> None:
     """Kills one busy member, so that it has the most to replay."""
     rows = []
@@ -111,16 +118,43 @@ def measure_restarts(options: argparse.Namespace) -> None:
         for _ in range(options.pairs):
             with fresh_books(options, side, 1) as books:
                 books.post(books.cluster.load, ITEMS_PER_REQUEST_MAX, requests=options.transfers // ITEMS_PER_REQUEST_MAX)
-                member = books.cluster.processes[0]
-                status = Path(f'/proc/{member.pid}/status').read_text()
-                member.kill()
+                peaks.append(peak_mib(books.cluster))
+                books.cluster.processes[0].kill()
                 books.cluster.stop()
                 began = time.monotonic()
                 books.cluster.start()
                 seconds.append(time.monotonic() - began)
-                peaks.append(int(re.findall(r'VmHWM:\s*(\d+) kB', status)[0]) / 1024)
         rows.append([side.name, f'{statistics.median(seconds):.2f}', f'{statistics.median(peaks):.0f}'])
     print_table(['', 'restart after a kill, s', 'peak resident memory, MiB'], rows)
+
+
+def measure_report(options: argparse.Namespace) -> None:
+    """Compares the latency of transfers at a fixed rate with and without reports, which follow each other without a pause."""
+    side = Program('tables', options.ledgerd.absolute(), ('--memory-limit', options.memory_limit))
+    with fresh_books(options, side, 1) as books:
+        durations: list[float] = []
+
+        def report() -> None:
+            began = time.monotonic()
+            totals = json.loads(get(books.cluster.clients[0], '/ledger.Ledger/Sum', b'{}', timeout=600) or '{}')
+            durations.append(time.monotonic() - began)
+            if totals.get('accounts') != str(books.accounts) or not totals['debits'] == totals['credits'] == totals['amounts']:
+                raise RuntimeError(f'the report is wrong: {totals}')
+
+        def transfers(has_reports: bool) -> Result:
+            books.cluster.wait_until_idle()
+            with ThreadPoolExecutor() as threads:
+                load = threads.submit(books.post, books.cluster.load, 1, duration=f'{options.seconds}s', rate=options.rate)
+                while has_reports and not load.done():
+                    report()
+                return load.result()
+
+        transfers(False)  # warms the member up
+        alone, beside = zip(*((transfers(False), transfers(True)) for _ in range(options.pairs)))
+        peak = peak_mib(books.cluster)
+    print_table(['latency, ms', 'beside reports', 'alone', 'ratio'],
+                [[name, *summarize(list(beside), list(alone), f'{name}_ms', 2)] for name in ('p50', 'p99')])
+    print(f'All {len(durations)} reports were exact, and took {statistics.median(durations):.1f} s. Peak memory: {peak:.0f} MiB.')
 
 
 def count_instructions(options: argparse.Namespace) -> None:
@@ -158,6 +192,10 @@ def main() -> None:
     latency.add_argument('--seconds', type=positive, default=12, help='length of a run')
     restart = add_command('restart', measure_restarts, 'measure the memory of one busy member, and its restart after a kill')
     restart.add_argument('--transfers', type=positive, default=2_000_000, help='transfers before the kill')
+    report = add_command('report', measure_report, 'measure the latency of one member while it adds up all accounts in a long read')
+    report.add_argument('--seconds', type=positive, default=10, help='length of a run')
+    report.add_argument('--rate', type=positive, default=2000, help='single transfers per second')
+    report.add_argument('--memory-limit', default='1GiB', help="the member's flag")
     counts = add_command('instructions', count_instructions, "count the members' instructions with callgrind")
     counts.add_argument('--transfers', type=positive, default=200_000, help='transfers in batches; a fifth of them are sent singly')
     callgrind.add_counting_flags(counts)

@@ -21,18 +21,31 @@ class Connection:
         self.socket.sendall(b'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n' + frame(SETTINGS, 0, 0, b'\0\4' + stream_window.to_bytes(4, 'big')) +
                             frame(WINDOW_UPDATE, 0, 0, (WINDOW_MAX - 65535).to_bytes(4, 'big')))
         self.last_stream = -1
+        self.known_headers: list[tuple[str, str]] = []
         self.frames = self.read_frames()
         self.missing: dict[int, int] = {}  # by stream: the bytes that its current message lacks
 
+    def close(self) -> None:
+        self.socket.shutdown(socket.SHUT_RDWR)
+
+    def header_block(self, path: str) -> bytes:
+        """Like stock clients, it keeps the headers in HPACK's table. They must all fit there."""
+        block = b'\x83\x86'  # POST and http
+        for name, value in (':path', path), (':authority', 'a'), ('content-type', 'application/grpc'):
+            if (name, value) in self.known_headers:
+                block += bytes([0x80 | 62 + self.known_headers.index((name, value))])
+            else:
+                self.known_headers.insert(0, (name, value))
+                block += bytes([0x40, len(name)]) + name.encode() + bytes([len(value)]) + value.encode()
+        return block
+
     def start(self, path: str, request: bytes, count: int = 1, is_last: bool = True) -> None:
         """Starts `count` equal calls."""
-        headers = {':method': 'POST', ':scheme': 'http', ':path': path, ':authority': 'a', 'content-type': 'application/grpc'}
-        block = b''.join(bytes([0, len(name)]) + name.encode() + bytes([len(value)]) + value.encode() for name, value in headers.items())
         message = b'\0' + len(request).to_bytes(4, 'big') + request
         output = []
         for _ in range(count):
             self.last_stream += 2
-            output.append(frame(HEADERS, END_HEADERS, self.last_stream, block))
+            output.append(frame(HEADERS, END_HEADERS, self.last_stream, self.header_block(path)))
             for at in range(0, len(message), FRAME_BYTES_MAX):
                 ends = is_last and at + FRAME_BYTES_MAX >= len(message)
                 output.append(frame(DATA, END_STREAM if ends else 0, self.last_stream, message[at:at + FRAME_BYTES_MAX]))
