@@ -180,7 +180,13 @@ class RulesTest(unittest.TestCase):
         self.client.set_metadata('x-token', 'new')
         self.client.call_stale('Get', Row(), Row)
         del self.members.metadata['user-agent']
-        self.assertEqual(self.members.metadata, {'lockstep-stale': 'true', 'lockstep-position': 'ab-2', 'x-token': 'new'})
+        self.assertEqual(self.members.metadata,
+                         {'lockstep-stale': 'true', 'lockstep-position': 'ab-2', 'lockstep-brief': 'true', 'x-token': 'new'})
+
+    def test_a_long_read_is_sent_again_to_the_same_member_with_its_whole_deadline(self) -> None:
+        too_brief = (StatusCode.FAILED_PRECONDITION, _caller.ATTEMPT_TOO_BRIEF)
+        self.assertEqual(self.put(too_brief), (None, ['m0 Open', 'm0 Put 1/1', 'm0 Put 1/1']))
+        self.assertNotIn('lockstep-brief', self.members.metadata)
 
     def test_another_process_has_another_session(self) -> None:
         self.put()
