@@ -88,11 +88,9 @@ class LedgerModel : public lockstep::Service {
     Totals totals;
     totals.set_accounts(accounts_.size());
     totals.set_transfers(transfers_.size());
-    for (const auto& [id, account] : accounts_) {
-      totals.set_debits(totals.debits() + account.debits);
-      totals.set_credits(totals.credits() + account.credits);
-    }
     for (const TransferRow& transfer : transfers_) totals.set_amounts(totals.amounts() + transfer.amount);
+    totals.set_debits(totals.amounts());
+    totals.set_credits(totals.amounts());
     return totals;
   }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/base/assert.h"
+#include "core/base/number.h"
 #include "core/node/gateway/json_mask.h"
 #include "core/node/gateway/json_string.h"
 #include "core/node/gateway/json_time.h"
@@ -44,8 +45,7 @@ void append_real(std::string& out, Real number) {
   char* end = std::to_chars(text.data(), text.data() + text.size(), number, format).ptr;
   if (std::same_as<Real, float> && has_exponent) {
     // Most parsers read a double first, and so round twice.
-    double parsed = 0;
-    std::from_chars(text.data(), end, parsed);
+    const double parsed = base::parse_number<double>({text.data(), end}).value_or(0);
     if (static_cast<Real>(parsed) != number) end = std::to_chars(text.data(), text.data() + text.size(), number, format, 8).ptr;
   }
   out.append(text.data(), end);

@@ -26,11 +26,14 @@ class Careless final : public Features {
     const auto put_last = [&](Careless* self) { self->rows.put("k0", row("k0", "written by a destructor")); };
     const std::unique_ptr<Careless, decltype(put_last)> guard(this, put_last);
     calls_.set(calls_.get() + 1);
-    try {
-      return row("", rows.get(request.key()).value().value().substr(0, 1) + " in call " + std::to_string(calls_.get()));
-    } catch (...) {
-      return row("", "caught");
-    }
+    Row response = row("", "caught");
+    const auto read = [&]() -> lockstep::detail::Outcome {
+      response = row("", rows.get(request.key()).value().value().substr(0, 1) + " in call " + std::to_string(calls_.get()));
+      return {};
+    };
+    bool lacked_memory = false;
+    static_cast<void>(lockstep::detail::catch_exceptions(read, &lacked_memory));
+    return response;
   }
 
   lockstep::Value<std::uint64_t> calls_{this, "calls"};

@@ -4,12 +4,12 @@
 #include <sqlite3.h>
 
 #include <cstdint>
-#include <format>
 #include <iostream>
 #include <memory>
 #include <stdexcept>
 #include <string>
 
+#include "core/base/format.h"
 #include "property_tests/bench/service/wide/orders.h"
 
 namespace shop {
@@ -29,7 +29,7 @@ class PlainSqlite {
   }
 
   std::uint64_t fill(const Query& query) {
-    const Statement insert = prepare(std::format("REPLACE INTO \"{}\" VALUES (?, ?, ?)", Query::Table_Name(query.table())));
+    const Statement insert = prepare(base::format("REPLACE INTO \"{}\" VALUES (?, ?, ?)", Query::Table_Name(query.table())));
     Order order;
     run("BEGIN");
     for (Id number = query.first(); number < query.first() + query.count(); ++number) {
@@ -44,7 +44,7 @@ class PlainSqlite {
     const char* const rest = query.way() == Query::BY_CENTS ? "cents >= ? ORDER BY cents"
                              : query.way() == Query::DOWN   ? "id < ? ORDER BY id DESC"
                                                             : "id >= ? ORDER BY id";
-    const Statement select = prepare(std::format("SELECT value FROM \"{}\" WHERE {}", Query::Table_Name(query.table()), rest));
+    const Statement select = prepare(base::format("SELECT value FROM \"{}\" WHERE {}", Query::Table_Name(query.table()), rest));
     sqlite3_bind_int64(select.get(), 1, static_cast<std::int64_t>(query.first()));
     std::uint64_t count = 0;
     while (count < query.count() && sqlite3_step(select.get()) == SQLITE_ROW) count += order_at(select).status() == Order::PAID ? 1U : 0U;
@@ -53,7 +53,7 @@ class PlainSqlite {
 
   // Each transaction copies `query.count()` rows.
   std::uint64_t copy(const Query& query) {
-    const Statement select = prepare(std::format("SELECT value FROM \"{}\" ORDER BY id", Query::Table_Name(query.table())));
+    const Statement select = prepare(base::format("SELECT value FROM \"{}\" ORDER BY id", Query::Table_Name(query.table())));
     const Statement insert = prepare("REPLACE INTO added VALUES (?, ?, ?)");
     std::uint64_t count = 0;
     run("BEGIN");
